@@ -43,11 +43,10 @@ def write_service(place):
         event("Api", "open", "NONE"),
         event("HttpApi", "jwt", "Tokens"),
         event("HttpApi", "scoped", "Tokens", ["read"], PayloadFormatVersion="1.0"),
-        event("HttpApi", "lambda", "Own"),
     ]
     own = {"Own": {"FunctionArn": ARN}}
     rest = {"DefaultAuthorizer": "Users", "Authorizers": own | {"Users": {"UserPoolArn": "arn"}}}
-    http = {"Authorizers": own | {"Tokens": {"JwtConfiguration": {"issuer": "a"}}}}
+    http = {"Authorizers": {"Tokens": {"JwtConfiguration": {"issuer": "a"}}}}
     code = {"Runtime": "python3.12", "Handler": "index.handler", "InlineCode": CODE, "Timeout": 25}
     events = {f"E{n}": event for n, event in enumerate(events)}
     template = {
@@ -55,6 +54,17 @@ def write_service(place):
         "Resources": {
             "Table": table("notes", [US, EU]),
             "Api": resource("Serverless::Function", Events=events, **code),
+            "Plain": resource("ApiGatewayV2::Api"),
+            "Call": resource(
+                "ApiGatewayV2::Integration", IntegrationType="AWS_PROXY", IntegrationUri=ARN
+            ),
+            "Route": resource(
+                "ApiGatewayV2::Route",
+                ApiId={"Ref": "Plain"},
+                RouteKey="GET /lambda/{n}",
+                AuthorizationType="CUSTOM",
+                Target={"Fn::Sub": "integrations/${Call}"},
+            ),
         },
     }
     (place / "app.json").write_text(json.dumps(template))

@@ -51,22 +51,33 @@ AUTHORIZERS = {
 }
 
 
+def when(condition, value):
+    return {"Fn::If": [condition, value, {"Ref": "AWS::NoValue"}]}
+
+
 class Generator(random.Random):
     def some(self, **choices):
         """Returns about half of the keys, each with one of its choices."""
         return {key: self.choice(each) for key, each in choices.items() if self.random() < 0.5}
 
     def function_settings(self):
+        variables = {"Variables": self.some(A=VALUES, B=VALUES, C=VALUES)}
         return self.some(
-            Timeout=[5, 20, {"Ref": "Seconds"}],
+            Timeout=[5, 20, {"Ref": "Seconds"}, when("Never", 8)],
             MemorySize=[256, 512],
             ReservedConcurrentExecutions=[3, 9],
             AutoPublishAlias=["live"],
-            Environment=[{"Variables": self.some(A=VALUES, B=VALUES, C=VALUES)}],
+            Environment=[
+                variables,
+                variables,
+                when("Always", variables),
+                {"Variables": when("Always", variables["Variables"])},
+            ],
         )
 
     def api_settings(self, kind):
         variables = [self.some(a=["1", {"Ref": "Level"}], b=["2", "3"])]
+        variables.append(when("Always", variables[0]))
         if kind == "HttpApi":
             return self.some(StageVariables=variables)
         types = [["image~1png"], ["image/gif", "*~1*"]]
@@ -83,6 +94,18 @@ class Generator(random.Random):
             if path == "/{proxy+}" and self.random() < 0.5:
                 del own["Path"], own["Method"]
         return {"Type": kind, "Properties": own | self.some(Auth=auth)}
+
+    def definition(self, kind):
+        """Returns an OpenAPI definition with one route of its own."""
+        uri = "arn:aws:apigateway:::lambda:path/2015-03-31/functions/${F0.Arn}/invocations"
+        integration = {"type": "aws_proxy", "httpMethod": "POST", "uri": {"Fn::Sub": uri}}
+        operation = {"x-amazon-apigateway-integration": integration} | self.some(
+            security=[[{"Own": []}]]
+        )
+        version = {"swagger": "2.0"} if kind == "Api" else {"openapi": "3.0.1"}
+        paths = {f"/{kind}": {self.choice(["get", "x-amazon-apigateway-any-method"]): operation}}
+        merge = {"MergeDefinitions": True} if kind == "Api" else {}
+        return {"DefinitionBody": version | {"info": {"title": "a"}, "paths": paths}} | merge
 
     def stream(self):
         own = {"Stream": {"Fn::GetAtt": ["Table", "StreamArn"]}, "StartingPosition": "TRIM_HORIZON"}
@@ -108,6 +131,7 @@ class Generator(random.Random):
             own = self.api_settings(kind) | self.some(Auth=defaults)
             stage = {"StageName": self.choice(["live", {"Ref": "Level"}])}
             own |= stage if kind == "Api" or self.random() < 0.5 else {}
+            own |= self.definition(kind) if self.random() < 0.4 else {}
             resources[kind] = resource("Serverless::" + kind, **own)
         paths = self.sample(PATHS, 6)
         for index in range(2):
@@ -117,6 +141,13 @@ class Generator(random.Random):
             own["Events"] = {f"E{n}": event for n, event in enumerate(events)}
             code = {"Handler": "index.handler", "InlineCode": CODE}
             resources[f"F{index}"] = resource("Serverless::Function", **own, **code)
+        functions = [resources[name]["Properties"] for name in ("F0", "F1")]
+        if any(
+            event["Type"] == "Api" and "RestApiId" not in event["Properties"]
+            for event in functions[0]["Events"].values()
+        ):
+            url = {"Fn::Sub": "${ServerlessRestApi}/${ServerlessRestApi.Stage}/${Api.Stage}"}
+            functions[1]["Environment"] = {"Variables": {"URL": url}}
         resources["F1"] |= self.some(Condition=["Always", "Never"])
         level, seconds = {"Type": "String", "Default": "dev"}, {"Type": "Number", "Default": 12}
         return {

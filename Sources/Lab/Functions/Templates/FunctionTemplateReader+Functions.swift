@@ -33,13 +33,13 @@ extension FunctionTemplateReader {
             let location = property("CodeUri") ?? resource["Code"]
             function.folder = try self.readFolder(location, of: resource, hint: skip)
         }
-        for list in [global("Layers"), resource["Layers"]] {
+        for list in Self.merging(global("Layers"), with: resource["Layers"]) {
             for node in try self.evaluate(list)?.elements ?? [] {
                 function.layers += try self.readLayer(node, hint: skip)
             }
         }
         function.variables = try self.readVariables(
-            in: [global("Environment"), resource["Environment"]]
+            in: Self.merging(global("Environment"), with: resource["Environment"])
         )
         let seconds = try self.integer(of: property("Timeout"), named: "Timeout", in: 1...900)
         function.timeout = seconds.map { .seconds(UInt64($0)) } ?? function.timeout
@@ -117,13 +117,26 @@ extension FunctionTemplateReader {
         return [try self.readFolder(layer["ContentUri"] ?? layer["Content"], of: layer, hint: hint)]
     }
 
+    /// Returns the lists or mappings that SAM merges, with that of `Globals` first.
+    ///
+    /// If either is an intrinsic function, the resource's own value replaces the other.
+    static func merging(_ global: YAMLNode?, with own: YAMLNode?) -> [YAMLNode?] {
+        let hasFunction = [global, own].contains { node in
+            guard let entries = node?.entries, entries.count == 1 else { return false }
+            return entries[0].key == "Ref" || entries[0].key.hasPrefix("Fn::")
+        }
+        return hasFunction ? [own ?? global] : [global, own]
+    }
+
     /// Merges the `Environment` properties; the service's `env` replaces their variables.
     private func readVariables(in environments: [YAMLNode?]) throws(ValueError) -> [String: String]
     {
         var entries: [String: YAMLNode] = [:]
-        for environment in environments {
-            for entry in try self.evaluate(self.evaluate(environment)?["Variables"])?.entries ?? []
-            {
+        let mappings = try environments.map { (node) throws(ValueError) in
+            try self.evaluate(node)?["Variables"]
+        }
+        for mapping in Self.merging(mappings.dropLast().first ?? nil, with: mappings.last ?? nil) {
+            for entry in try self.evaluate(mapping)?.entries ?? [] {
                 entries[entry.key] = entry.value
             }
         }

@@ -84,7 +84,7 @@ extension FunctionTemplateReader {
             try self.localText(of: property("StageName")) ?? (isREST ? "Prod" : "$default")
         let key = isREST ? "Variables" : "StageVariables"
         let shared = isSAM ? self.global(key, of: isREST ? "Api" : "HttpApi") : nil
-        route.stageVariables = self.readStageVariables(in: [shared, api?[key]])
+        route.stageVariables = self.readStageVariables(in: Self.merging(shared, with: api?[key]))
         if isREST { route.binaryMediaTypes = try self.readBinaryMediaTypes(of: api, isSAM: isSAM) }
         return route
     }
@@ -105,7 +105,7 @@ extension FunctionTemplateReader {
     {
         let key = "BinaryMediaTypes"
         var nodes: [YAMLNode] = []
-        for list in [isSAM ? self.global(key, of: "Api") : nil, api?[key]] {
+        for list in Self.merging(isSAM ? self.global(key, of: "Api") : nil, with: api?[key]) {
             nodes += try self.evaluate(list)?.elements ?? []
         }
         // SAM replaces the list in a DefinitionBody with its own.
