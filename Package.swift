@@ -731,7 +731,8 @@ let lab = folder(
         module(
             "Functions",
             [
-                "ClusterFiles", "CommandKit", "Compression", "ControlAPI", "EventLoop", "HTTP",
+                "AWSProtocols", "AutoScalingService", "ClusterFiles", "CommandKit", "Compression",
+                "ControlAPI", "DataModel", "DynamoAPI", "EventLoop", "ExperimentMetrics", "HTTP",
                 "HTTPClient", "JSON", "OperatingSystem", "Primitives", "ServiceRouting", "Services",
                 "TableTemplates", "TemporaryClusters", "Topology", "UserText", "YAML",
             ],

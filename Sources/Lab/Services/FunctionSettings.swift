@@ -18,6 +18,23 @@ public struct FunctionSettings: Equatable, Sendable {
         case version2 = "2.0"
     }
 
+    /// The queue, topic or event bus whose messages a `handler` receives instead of HTTP calls.
+    public struct EventSource: Equatable, Sendable {
+        public enum Kind: String, CaseIterable, Sendable { case queue, topic, bus }
+
+        public var kind: Kind
+        public var name: String
+
+        /// The name under `provides` that the source needs.
+        var provider: String {
+            switch self.kind {
+            case .queue: "sqs"
+            case .topic: "sns"
+            case .bus: "events"
+            }
+        }
+    }
+
     /// The variable with the port on which a copy receives stream events.
     public static let invocationPortVariable = "ATOLL_INVOCATION_PORT"
 
@@ -33,6 +50,7 @@ public struct FunctionSettings: Equatable, Sendable {
     /// The timeout of a `handler`; the default is Lambda's.
     public var timeout: Nanoseconds = .seconds(3)
     public var payload = Payload.version1
+    public var eventSource: EventSource?
 }
 
 extension YAMLConfigReader {
@@ -41,7 +59,7 @@ extension YAMLConfigReader {
         [
             "template-parameters": ["template"], "skip": ["template"], "timeout": ["handler"],
             "payload": ["handler"], "interpreter": ["template", "handler"],
-            "concurrency": ["template", "handler"],
+            "concurrency": ["template", "handler"], "event-source": ["handler"],
         ]
     }
 
@@ -83,6 +101,43 @@ extension YAMLConfigReader {
                 settings.parameters[entry.key] = self.readVariables(entry.value, of: entry.key)
             }
         }
+        settings.eventSource = fields["event-source"].flatMap { self.readEventSource($0) }
         return settings
+    }
+
+    private mutating func readEventSource(_ node: YAMLNode) -> FunctionSettings.EventSource? {
+        guard node.entries.count == 1,
+            let kind = FunctionSettings.EventSource.Kind(rawValue: node.entries[0].key),
+            let name = node.entries[0].value.text, (1...256).contains(name.utf8.count),
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber) || "-_.".contains($0) })
+        else {
+            self.reportError(
+                line: node.line,
+                "event-source must name one queue, topic or bus, such as {queue: orders}"
+            )
+            return nil
+        }
+        return FunctionSettings.EventSource(kind: kind, name: name)
+    }
+
+    /// Reports an `event-source` for which a region has no emulator.
+    mutating func checkEventSource(
+        of service: ServiceSettings,
+        among services: [ServiceSettings],
+        line: Int
+    ) {
+        guard let name = service.functions?.eventSource?.provider else { return }
+        let variables = AWSServiceNames.variables(for: name)
+        let served = services.filter {
+            $0.provides.contains {
+                AWSServiceNames.variables(for: $0).contains(where: variables.contains)
+            }
+        }.flatMap(\.regions)
+        guard let region = service.regions.first(where: { !served.contains($0) }) else { return }
+        self.reportError(
+            line: line,
+            "nothing provides \(name) in \(region) for the event-source of \(service.name); add a "
+                + "service such as aws: {command: moto_server -p $PORT, provides: [\(name)]}"
+        )
     }
 }

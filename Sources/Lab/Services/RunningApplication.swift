@@ -1,6 +1,7 @@
 public import CommandKit
 import ControlAPI
 import EventLoop
+import OperatingSystem
 import Primitives
 import RunReports
 public import ServiceRouting
@@ -74,6 +75,21 @@ public import Topology
             }
         }
         return variables
+    }
+
+    /// Whether a copy is ready, and neither frozen nor killed.
+    public func isRunning(_ service: String, in region: String) -> Bool {
+        self.copies.contains {
+            $0.settings.name == service && $0.outcome.region == region && $0.state == .running
+        }
+    }
+
+    /// Lets a lost region's emulators respond, so that their contents can be read before the stop.
+    public func thawProviders(in region: String) {
+        for copy in self.copies
+        where copy.outcome.region == region && !copy.settings.provides.isEmpty {
+            copy.process?.signal(SIGCONT)
+        }
     }
 
     /// Returns the port of an endpoint whose requests the history records as `name@region`.

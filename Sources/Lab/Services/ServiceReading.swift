@@ -18,7 +18,7 @@ extension YAMLConfigReader {
         var ports: Set<UInt16> = []
         var variables: Set = [VariableText.urlName("service")]
         var provided: Set<[String]> = []
-        return entries.map { entry in
+        let services = entries.map { entry in
             let service = self.readService(entry, regions: regions)
             if let name = service.provides.first(where: { name in
                 service.regions.count { !provided.insert([name, $0]).inserted } > 0
@@ -39,6 +39,10 @@ extension YAMLConfigReader {
             }
             return service
         }
+        for (service, entry) in zip(services, entries) {
+            self.checkEventSource(of: service, among: services, line: entry.line)
+        }
+        return services
     }
 
     /// Reports a key that cannot be part of a variable's name; `name` describes the entry.

@@ -32,6 +32,9 @@ extension ExperimentMetric {
         case .deliveredTwice: .damage("Trigger functions processed changes more than once")
         case .discardedRecords: .damage("Triggers gave up on stream records")
         case .unhandledRecords: .damage("Stream records of a lost region reached no function")
+        case .failedMessages: .damage("Messages failed every attempt of their function")
+        case .deadLetters: .damage("Messages ended in a dead-letter queue")
+        case .strandedMessages: .damage("Messages were stranded in a lost region")
 
         case .rto: .downtime("The service was down, and no expectation limits that")
         case .degraded: .downtime("Some requests failed, and no expectation limits that")

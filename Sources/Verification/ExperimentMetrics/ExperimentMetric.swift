@@ -39,10 +39,13 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     /// The breaches of an outside service's `once`.
     case repeated
     case unhandledRecords = "unhandled records"
+    case failedMessages = "failed messages"
+    case deadLetters = "dead letters"
+    case strandedMessages = "stranded messages"
 
     /// The metrics that must be zero in every run, unless an expectation limits them.
     public static let implicit: [ExperimentMetric] = [
-        .missing, .dropped, .discardedRecords, .wrongAnswers, .repeated,
+        .missing, .dropped, .discardedRecords, .wrongAnswers, .repeated, .failedMessages,
     ]
 
     /// Whether the metric counts lost writes, and can be restricted to a key prefix.
@@ -87,6 +90,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
         case .discarded, .missing, .dropped, .discardedRecords, .wrongAnswers: [.count]
         case .repeated, .unhandledRecords: [.count]
+        case .failedMessages, .deadLetters, .strandedMessages: [.count]
         case .tookEffect: [.longTime]
         }
     }
@@ -147,6 +151,8 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .missing, .discardedRecords, .wrongAnswers, .repeated: true
         // A surviving region can still process a record.
         case .unhandledRecords: false
+        // These are counted only at the end.
+        case .failedMessages, .deadLetters, .strandedMessages: false
         // A queue can still deliver a write that failed.
         case .dropped: false
         // A later failure can turn degraded time into downtime.
@@ -244,6 +250,10 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
             "calls to outside services that took effect for a key that had already had its one call"
         case .unhandledRecords:
             "surviving changes that no trigger function processed, because their region was lost"
+        case .failedMessages:
+            "messages that failed every attempt of their function, and are in no dead-letter queue"
+        case .deadLetters: "messages in the functions' dead-letter queues at the end"
+        case .strandedMessages: "messages that functions had not finished in a lost region"
         case .alarm: "time that one of the experiment's alarms spent in ALARM during faults"
         }
     }

@@ -21,6 +21,9 @@ public struct ExperimentRunMetadata: Sendable {
     /// The result of rechecking the journeys; nil before that, and without journeys.
     public var missing: MetricReading?
     public var triggers: [TriggerOutcome] = []
+    public var messages: [MessageSourceOutcome] = []
+    /// The reason why the run ended before functions had finished their messages, if it did.
+    public var messageBacklog: String?
     /// The calls to each outside service.
     public var outside: [OutsideCallLog] = []
     /// The regions that never come back.

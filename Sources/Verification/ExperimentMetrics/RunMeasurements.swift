@@ -296,6 +296,10 @@ public struct RunMeasurements: Sendable {
 
     private func computeMetric(_ subject: MetricSelector) -> MetricReading {
         if let reading = self.readingApartFromEvacuations(subject) { return reading }
+        // These come from the queues, so they hold even if no function ever reached a table.
+        if ExperimentMetric.messageMetrics.contains(subject.metric) {
+            return self.computeRawMetric(subject)
+        }
         guard let reason = self.inconclusiveReason else {
             return self.allowingForUnseenCustomers(self.computeRawMetric(subject), subject)
         }
@@ -341,6 +345,8 @@ public struct RunMeasurements: Sendable {
             return lack.map { .unknown($0) } ?? .known(UInt64(self.rejections))
         case .deliveredTwice: return self.countDuplicateDeliveries()
         case .unhandledRecords: return self.countUnhandledRecords(subject)
+        case .failedMessages, .deadLetters, .strandedMessages:
+            return self.observation.countMessages(subject.metric)
         case .repeated: return self.countRepeatedCalls(subject)
         case .spread: return self.corruptWriteReplicationTime()
         case .tookEffect: return self.tableStepResults.watched

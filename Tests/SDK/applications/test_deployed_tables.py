@@ -150,7 +150,7 @@ def test_two_tables_that_become_one_are_a_warning(tmp_path, name, cause):
 
 
 def consumer(queue):
-    return function(event={"Type": "SQS", "Properties": {"Queue": queue}})
+    return function(event={"Type": "SQS", "Properties": {"Queue": queue, "Enabled": False}})
 
 
 def test_a_consumer_is_a_warning_unless_its_queue_stayed_empty(tmp_path):
@@ -165,7 +165,10 @@ def test_a_consumer_is_a_warning_unless_its_queue_stayed_empty(tmp_path):
         "Sweep": function(event={"Type": "Schedule"}),
         "Audit": function(event={"Type": "Schedule"}),
         "Mapping": resource(
-            "Lambda::EventSourceMapping", FunctionName=arn("Audit"), EventSourceArn=arn("Orders")
+            "Lambda::EventSourceMapping",
+            FunctionName=arn("Audit"),
+            EventSourceArn=arn("Orders"),
+            Enabled=False,
         ),
     }
     write(tmp_path / "app.json", {"Resources": resources})

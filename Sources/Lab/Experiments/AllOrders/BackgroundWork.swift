@@ -2,14 +2,15 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import ExperimentMetrics
+import Functions
 import JSON
 import OneCopy
 import Primitives
 
 /// Follows what the services do between calls, and waits until they have finished.
 ///
-/// Atoll knows when its own triggers are drained. For a service's own workers it can only wait for
-/// a time without writes, whose length the rehearsal measures.
+/// Atoll knows when its triggers and queues are drained. For a service's own workers it can only
+/// wait for a time without writes, whose length the rehearsal measures.
 @MainLoop final class BackgroundWork {
     /// What may happen while the services settle.
     struct Permission {
@@ -42,6 +43,7 @@ import Primitives
     /// How long a rehearsal watches for work; a worker with a longer period goes unnoticed.
     static let watchTime: Nanoseconds = .milliseconds(1_200)
     private static let roundsMax = 10
+    private static let messageTimeMax: Nanoseconds = .seconds(120)
     private static let busyTimeMax: Nanoseconds = .seconds(5)
 
     init(_ cluster: TrialCluster, run: ExperimentRun) { (self.cluster, self.run) = (cluster, run) }
@@ -89,9 +91,11 @@ import Primitives
         var deadline = loop.now + Self.busyTimeMax + quiet
         while loop.now < deadline, !self.run.isInterrupted {
             let start = loop.now
-            let hasDrained = try await self.cluster.drainStreams(of: permission.streamRegion) {
+            var hasDrained = try await self.cluster.drainStreams(of: permission.streamRegion) {
                 self.run.isInterrupted
             }
+            let hasDelivered = try await self.drainMessages()
+            hasDrained = hasDrained || hasDelivered
             if hasDrained { deadline += loop.now - start }
             let hasWorked = try await self.takeWork()
             if hasWorked, !hasDrained {
@@ -101,7 +105,11 @@ import Primitives
             let changes = permission.replicates ? try await self.cluster.replicate() : []
             let own = changes.filter { !self.idleItems.contains($0.itemName) }
             observation.deliveries += own
-            if hasWorked || !own.isEmpty && (!self.hasChangingIdleKeys || activeAt >= start) {
+            if hasWorked || hasDelivered
+                || !own.isEmpty && (!self.hasChangingIdleKeys || activeAt >= start)
+            {
+                activeAt = loop.now
+            } else if permission.replicates, await self.retryMessages() {
                 activeAt = loop.now
             } else if loop.now >= activeAt + quiet {
                 observation.isQuiet = true
@@ -110,7 +118,27 @@ import Primitives
                 await loop.sleep(milliseconds: 10)
             }
         }
+        if !observation.isQuiet, permission.replicates, self.messages?.hasRetries == true {
+            throw CheckStopped("functions had not finished their failed messages")
+        }
         return observation
+    }
+
+    private var messages: MessageDelivery? { self.run.deployment?.messages }
+
+    /// Waits for the functions that consume messages, and returns whether any has run.
+    private func drainMessages() async throws(CheckStopped) -> Bool {
+        let progress =
+            await self.messages?.awaitIdle(atMost: Self.messageTimeMax) { self.run.isInterrupted }
+        if case .pending(let reason) = progress { throw CheckStopped(reason) }
+        return progress == .worked
+    }
+
+    /// Retries the failed messages, and returns whether there were any.
+    private func retryMessages() async -> Bool {
+        guard let messages = self.messages, messages.hasRetries else { return false }
+        await messages.retryNow()
+        return true
     }
 
     /// Settles in rounds, so that no region's work sees what another region does in the same round.
@@ -121,7 +149,7 @@ import Primitives
         for round in 0..<Self.roundsMax {
             let changes = try await self.cluster.replicate()
                 .filter { !self.idleItems.contains($0.itemName) }
-            guard round == 0 || !changes.isEmpty else { break }
+            if round > 0, changes.isEmpty, await !self.retryMessages() { break }
             observation.deliveries += changes
             _ = try await self.settle(Permission(replicates: false), quiet: quiet)
         }

@@ -15,6 +15,7 @@ extension RunRecord {
         report.probe = self.plan.probe.map(self.makeProbe)
         report.journeys = self.events.journeys
         report.outside = self.outsideServices
+        report.addMessages(self.events.observation.messages)
         report.verify = self.events.verify.map { audit in
             RunReport.Audit {
                 $0.command = audit.command

@@ -97,6 +97,11 @@ extension RunRecord {
 
     /// Names the route, table or trigger where most of a metric's harm occurred, if it has one.
     func describeSource(of subject: MetricSelector) -> String? {
+        if case let metric = subject.metric, ExperimentMetric.messageMetrics.contains(metric) {
+            return self.measures.observation.messages.max {
+                $0.count(metric) ?? 0 < $1.count(metric) ?? 0
+            }?.name
+        }
         if subject.metric == .unhandledRecords {
             return self.measures.orphanedTriggers().first?.name
         }

@@ -19,7 +19,7 @@ extension RunRecord {
         // These rows exist only if they have a value, and follow all others.
         let optional =
             ExperimentMetric.implicit + (self.plan.journey == nil ? [] : [.staleReads])
-            + [.unhandledRecords]
+            + [.unhandledRecords, .deadLetters, .strandedMessages]
         for metric in ExperimentMetric.allCases
         where !([.latency, .alarm, .discarded, .exposure] + Self.last + optional).contains(metric) {
             // These are slow to compute.

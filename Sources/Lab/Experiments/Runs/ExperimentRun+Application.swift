@@ -48,6 +48,7 @@ extension ExperimentRun {
             if !self.isInterrupted { try await deployment.storedValues.restore() }
         }
         if !self.isInterrupted { try await deployment.createEventBuses() }
+        if !self.isInterrupted { try await deployment.connectMessageSources() }
         try await application.startRouter(in: self.environment.topology) { self.isInterrupted }
     }
 
@@ -172,11 +173,13 @@ extension ExperimentRun {
 
     func stopApplication() async {
         guard let application = self.application else { return }
+        self.deployment?.messages.lostRegions = self.steps.lostRegions
         await self.deployment?.stop(deletesTriggers: !self.cluster.isOwn || self.plan.keepsCluster)
         await application.stop()
         self.deployment?.removeUnpackedCode()
         for server in self.outside { server.stop() }
         self.events.observation.outside = self.outside.map(\.log)
+        self.events.observation.messages = self.deployment?.messageOutcomes ?? []
         self.events.notes += self.deployment?.assumptions ?? []
         self.events.warnings += self.deployment?.warnings ?? []
         self.application = nil

@@ -120,6 +120,11 @@ extension ExperimentRun {
             guard let problem = trigger.problem, self.events.undelivered == nil else { continue }
             self.events.warnings.append("After the TTL sweep, \(trigger.name) \(problem).")
         }
+        await self.drainMessages {
+            _ = await triggers.run(lostRegions: self.steps.lostRegions, log: { _ in }) {
+                !self.canAudit
+            }
+        }
         try await self.awaitReplicatedDeletes()
     }
 

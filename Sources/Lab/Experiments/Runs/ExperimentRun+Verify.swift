@@ -40,7 +40,7 @@ extension ExperimentRun {
     /// Whether the experiment ran to its end, so that the stored data can be judged.
     var canAudit: Bool {
         !self.isInterrupted && !self.cluster.isGone && self.steps.clusterFailure == nil
-            && self.events.probeProblem == nil
+            && self.events.probeProblem == nil && self.events.observation.messageBacklog == nil
     }
 
     /// Rechecks the journeys, and returns the period in which Atoll's own calls caused writes.

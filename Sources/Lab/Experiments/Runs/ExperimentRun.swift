@@ -115,6 +115,7 @@ import UserText
         try await self.startApplication()
         await self.cluster.startTrafficMeasurement()
         let triggers = await TriggerDrain(self.cluster)
+        self.deployment?.messages.startSchedules()
         let requestsBefore = await self.cluster.requestCount()
         try await self.startTrafficAndWaitingSteps()
         if !self.startsAtFirstCall { await self.waitForFirstRequest() }
@@ -132,6 +133,7 @@ import UserText
         self.state = .settling
         await self.healAndStopTraffic()
         await self.drain(triggers)
+        await self.drainMessages { await self.drain(triggers) }
         await self.steps.stopPrograms()
         if self.plan.outlastsMeasurement {
             await self.endMeasurement()

@@ -2,6 +2,7 @@ import ClusterFiles
 public import CommandKit
 import ControlAPI
 import EventLoop
+public import ExperimentMetrics
 import HTTPClient
 public import Services
 public import TemporaryClusters
@@ -21,6 +22,9 @@ import UserText
     }
 
     public let storedValues: StoredValueCreator
+    public let messages: MessageDelivery
+    /// The counts of each source's messages, once the deployment has stopped.
+    public private(set) var messageOutcomes: [MessageSourceOutcome] = []
     private let services: [FunctionService]
     private let application: RunningApplication
     private let cluster: TestClusterHandle
@@ -38,6 +42,7 @@ import UserText
         self.cluster = cluster
         self.storedValues = StoredValueCreator(services, of: application, on: cluster.loop)
         self.subscriptions = StreamSubscriptions(cluster)
+        self.messages = MessageDelivery(on: cluster.loop)
     }
 
     /// Prepares a copy's functions, and returns its command; nil if it has no functions.
@@ -60,6 +65,7 @@ import UserText
         } catch {
             throw ClusterError(error)
         }
+        stack.leaveOutSources { $0.service.map { creator.port(of: $0) == nil } == true }
         for resource in stack.resources where !creator.isProvided(resource) {
             stack.omissions.append("\(resource.service.rawValue.uppercased()) \(resource.name)")
         }
@@ -121,6 +127,68 @@ import UserText
         for copy in self.copies { try? Files.remove(CopyPackager.archivesFolder(in: copy.folder)) }
     }
 
+    /// Connects topics and buses to their targets, and starts to deliver messages to functions.
+    ///
+    /// Call it after `after-start`, which may create queues, topics, subscriptions and rules.
+    public func connectMessageSources() async throws(ClusterError) {
+        let connectors = self.copies.map(self.makeConnector)
+        var feeds: [[QueueFeed]] = []
+        for connector in connectors { feeds.append(await connector.findMissingFeeds()) }
+        for (index, connector) in connectors.enumerated() {
+            for (number, feed) in feeds[index].enumerated() {
+                do { try await connector.connect(feed, number: number) } catch {
+                    self.copies[index].stack.omissions.append(
+                        "the route from the \(feed.route.name) to the queue \(feed.queue) "
+                            + "(\(error.reason))"
+                    )
+                }
+            }
+            let broken = IncidentLog(in: self.copies[index].folder).incidents.filter {
+                $0.kind == .initializationFailure
+            }.map(\.function)
+            self.copies[index].stack.leaveOutSources { broken.contains($0.function) }
+            for (number, source) in self.copies[index].stack.messageSources.enumerated() {
+                do { try await connector.start(source, number: number, in: self.messages) } catch {
+                    try self.leaveOut(source, ofCopy: index, because: error.reason)
+                }
+            }
+        }
+    }
+
+    private func makeConnector(for copy: Copy) -> MessageConnector {
+        var stack = copy.stack
+        // A queue may belong to another service's template.
+        for other in self.copies where other.region == copy.region {
+            stack.queueAttributes.merge(other.stack.queueAttributes) { own, _ in own }
+        }
+        return MessageConnector(
+            service: copy.service,
+            stack: stack,
+            creator: self.makeCreator(in: copy.region),
+            invocationPort: copy.invocationPort,
+            application: self.application,
+            loop: self.cluster.loop
+        )
+    }
+
+    /// Lists a template's source as not run; a handler cannot run without its source.
+    private func leaveOut(_ source: MessageSource, ofCopy index: Int, because reason: String)
+        throws(ClusterError)
+    {
+        let copy = self.copies[index]
+        guard copy.service.settings.eventSource == nil else {
+            throw ClusterError(
+                "cannot connect \(copy.service.name) to its \(source.name) in \(copy.region): "
+                    + TextEscaper.escapeForTerminal(reason, max: 500),
+                hint: "The emulator must also serve SQS, as moto_server does."
+            )
+        }
+        self.copies[index].stack.idleConsumers.append(source.idleConsumer)
+        self.copies[index].stack.omissions.append(
+            "the \(source.name) of \(source.function) (\(reason))"
+        )
+    }
+
     /// Creates the triggers of all copies' stream events.
     public func subscribeToStreams() async throws(ClusterError) {
         var missing: [StreamEventSource] = []
@@ -149,10 +217,13 @@ import UserText
         )
     }
 
-    /// Ends the stream events; pass true if the cluster outlives the run.
+    /// Ends the stream events and the messages; pass true if the cluster outlives the run.
     public func stop(deletesTriggers: Bool) async {
         await self.subscriptions.stop(deletesTriggers: deletesTriggers)
-        self.consumerWarnings = await self.describeIdleConsumers()
+        self.messageOutcomes = await self.messages.stop(thaw: self.application.thawProviders)
+        self.consumerWarnings =
+            await self.describeIdleConsumers()
+            + FunctionNotices.describeUnusedSources(self.messageOutcomes)
     }
 
     /// Returns a sentence for each consumer that did not run, unless its queue stayed empty.
@@ -181,7 +252,7 @@ import UserText
             TextEscaper.escapeForTerminal(subject, max: 400)
                 + (hasMessages
                     ? ", which received messages. " : ", which may have had work for it. ")
-                + "Atoll does not deliver such events, so the verdict does not cover that work."
+                + "Atoll could not deliver those events, so the verdict does not cover that work."
         }
     }
 
@@ -191,8 +262,8 @@ import UserText
             FunctionNotices.describeAssumptions(
                 of: service,
                 stacks: self.copies.filter { $0.service.name == service.name }.map(\.stack)
-            )
-        }
+            ) + FunctionNotices.describeConsumers(of: service, in: self.messageOutcomes)
+        } + (self.messages.hasShortenedRetries ? [FunctionNotices.shortenedRetries] : [])
     }
 
     /// The reason that Atoll itself may have changed the run's outcome, if any.

@@ -1,4 +1,5 @@
 import CommandKit
+import ExperimentMetrics
 import Services
 import UserText
 
@@ -30,6 +31,34 @@ enum FunctionNotices {
             )
         }
         return notes
+    }
+
+    static let shortenedRetries =
+        "Once all other work had ended, Atoll retried failed messages without AWS's delay."
+
+    /// Names the functions of a template that messages invoked, and the key that stops them.
+    static func describeConsumers(of service: FunctionService, in outcomes: [MessageSourceOutcome])
+        -> [String]
+    {
+        let used = outcomes.filter { $0.service == service.name && $0.deliveries > 0 }
+        guard service.settings.eventSource == nil, !used.isEmpty else { return [] }
+        let names = FunctionService.list(Set(used.map(\.function)).sorted())
+        return [
+            "Atoll delivered messages or scheduled events to \(names). To run without a function, "
+                + "name it under the key skip of \(service.name)."
+        ]
+    }
+
+    /// Returns a sentence for each source that invoked its function in no region.
+    static func describeUnusedSources(_ outcomes: [MessageSourceOutcome]) -> [String] {
+        Dictionary(grouping: outcomes) {
+            "The function \($0.function) of \($0.service) never ran for its \($0.source)"
+        }
+        .filter { $0.value.allSatisfy { $0.deliveries == 0 } }.map { subject, outcomes in
+            TextEscaper.escapeForTerminal(subject, max: 400)
+                + (outcomes[0].isSchedule
+                    ? ", which did not come due during the run." : ", which delivered no message.")
+        }.sorted()
     }
 
     static func describeIncidents(

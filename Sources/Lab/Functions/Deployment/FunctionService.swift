@@ -1,4 +1,5 @@
 public import CommandKit
+import JSON
 import Primitives
 public import Services
 public import TableTemplates
@@ -92,12 +93,20 @@ public struct FunctionService: Sendable {
         switch self.settings.source {
         case .handler(let handler): return try self.makeStack(handler: handler)
         case .template(let path):
-            return try FunctionTemplateReader(self.service, self.settings, region: region)
+            var stack = try FunctionTemplateReader(self.service, self.settings, region: region)
                 .read(
                     self.makeDeployment(of: path, in: region, environment: environment),
                     tables: self.tables,
                     addresses: addresses
                 )
+            var unable: Set<String> = []
+            for function in stack.functions where function.isOptional {
+                guard let program = self.findMissingInterpreter(of: function) else { continue }
+                stack.omissions.append("the function \(function.id) (\(program) was not found)")
+                unable.insert(function.id)
+            }
+            stack.leaveOutSources { unable.contains($0.function) }
+            return stack
         }
     }
 
@@ -114,6 +123,10 @@ public struct FunctionService: Sendable {
         function.timeout = self.settings.timeout
         let isREST = self.settings.payload == .version1
         var stack = FunctionStack(functions: [function])
+        if let source = self.settings.eventSource {
+            stack.add(source, of: function.id)
+            return stack
+        }
         stack.routes = (isREST ? ["/", "/{proxy+}"] : [HTTPRoute.defaultPath]).map {
             HTTPRoute(
                 api: isREST ? .rest : .http,
@@ -141,23 +154,15 @@ public struct FunctionService: Sendable {
             guard let stack = self.stacks[region] else { continue }
             guard !stack.functions.isEmpty else {
                 throw UsageError(
-                    "\(self.name) has no function in \(region) that an HTTP route "
-                        + "or a DynamoDB stream invokes",
+                    "\(self.name) has no function in \(region) that an HTTP route, "
+                        + "a DynamoDB stream, a message or a schedule invokes",
                     hint: stack.omissions.isEmpty
                         ? "Check the template, or limit the service with the key regions."
                         : "Atoll does not run " + Self.list(stack.omissions) + "."
                 )
             }
-            let path = self.service.environment["PATH"].flatMap { $0.contains("$") ? nil : $0 }
             for function in stack.functions {
-                guard let program = self.interpreter(of: function),
-                    self.service.environment["PATH"] == nil || path != nil,
-                    !Files.isProgram(
-                        program,
-                        searchPath: path ?? ClientEnvironment.current["PATH"] ?? "",
-                        directory: self.folder
-                    )
-                else { continue }
+                guard let program = self.findMissingInterpreter(of: function) else { continue }
                 throw UsageError(
                     "the function \(function.id) of \(self.name) needs "
                         + "\(TextEscaper.escapeForTerminal(program, max: 300)), "
@@ -166,6 +171,16 @@ public struct FunctionService: Sendable {
                 )
             }
         }
+    }
+
+    private func findMissingInterpreter(of function: FunctionDefinition) -> String? {
+        let path = self.service.environment["PATH"]
+        guard let program = self.interpreter(of: function), path?.contains("$") != true else {
+            return nil
+        }
+        let searchPath = path ?? ClientEnvironment.current["PATH"] ?? ""
+        return Files.isProgram(program, searchPath: searchPath, directory: self.folder)
+            ? nil : program
     }
 
     /// Returns the program that runs a function's code; nil if the code is a program itself.
@@ -181,5 +196,22 @@ public struct FunctionService: Sendable {
 
     static func list(_ parts: [String]) -> String {
         parts.map { TextEscaper.escapeForTerminal($0, max: 200) }.joined(separator: ", ")
+    }
+}
+
+extension FunctionStack {
+    /// Adds the source of the key `event-source`, with AWS's default settings.
+    fileprivate mutating func add(_ source: FunctionSettings.EventSource, of function: String) {
+        let origin: MessageSource.Origin =
+            switch source.kind {
+            case .queue: .queue(source.name, QueueMapping())
+            case .topic: .route(.topic(source.name, attributes: [:]))
+            case .bus: .route(.bus(source.name, pattern: ["source": [["prefix": ""]]], target: [:]))
+            }
+        let added = MessageSource(function: function, origin: origin)
+        self.messageSources.append(added)
+        if let service = added.service {
+            self.resources.append(ProvidedResource(service: service, name: source.name))
+        }
     }
 }

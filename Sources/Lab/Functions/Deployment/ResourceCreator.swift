@@ -17,7 +17,7 @@ import UserText
 
     func isProvided(_ resource: ProvidedResource) -> Bool { self.port(of: resource.service) != nil }
 
-    private func port(of service: ProvidedResource.Service) -> UInt16? {
+    func port(of service: ProvidedResource.Service) -> UInt16? {
         self.providers[VariableText.endpointName(of: service.rawValue)]
             .flatMap { LocalhostURL($0)?.port }
     }
@@ -82,12 +82,18 @@ import UserText
     private func makeRequest(to service: ProvidedResource.Service, port: UInt16)
         -> HTTPRequestBuilder
     {
+        let name = service == .eventbridge ? "events" : service.rawValue
+        return Self.makeRequest(to: name, in: self.region, port: port)
+    }
+
+    static func makeRequest(to signingName: String, in region: String, port: UInt16)
+        -> HTTPRequestBuilder
+    {
         var request = HTTPRequestBuilder(method: "POST", target: "/", host: "127.0.0.1:\(port)")
         // Emulators take the service and the region from a signature, which they do not check.
-        let signingName = service == .eventbridge ? "events" : service.rawValue
         request.setHeader(
             "Authorization",
-            "AWS4-HMAC-SHA256 Credential=local/20200101/\(self.region)/\(signingName)"
+            "AWS4-HMAC-SHA256 Credential=local/20200101/\(region)/\(signingName)"
                 + "/aws4_request, SignedHeaders=host, Signature=0"
         )
         return request

@@ -114,7 +114,7 @@ import UserText
                 return
             }
             var forwarded = OutgoingResponse(status: response.status, body: Array(response.body))
-            if String(decoding: response.headers, as: UTF8.self).contains("X-Amz-Function-Error:") {
+            if response.isFunctionError {
                 forwarded.headers = [("X-Amz-Function-Error", "Unhandled")]
             }
             pending.respond(forwarded)

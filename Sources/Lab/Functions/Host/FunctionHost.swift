@@ -24,7 +24,7 @@ struct HostManifest: Codable, Sendable {
 /// The process that stands for API Gateway and Lambda in one copy of a service.
 ///
 /// It initializes every function before it listens. In a copy's first start, a function that fails
-/// to initialize ends the copy. After a fault, such a function only fails its invocations.
+/// to initialize ends the copy. After a fault, or if it is optional, it only fails its invocations.
 public final class FunctionHost {
     /// The first argument of the internal command line; the copy's folder follows.
     public static let command = "function-host"
@@ -98,8 +98,9 @@ public final class FunctionHost {
             let pool = self.coldPools.removeFirst()
             self.warmingCount += 1
             Self.log("starting \(pool.function.id)")
-            pool.warmUp(hasTimeout: isRestart) { error in
-                if let error, !isRestart {
+            let mayFail = isRestart || pool.function.isOptional
+            pool.warmUp(hasTimeout: mayFail) { error in
+                if let error, !mayFail {
                     self.exit(because: "the function \(pool.function.id) did not start: \(error)")
                 }
                 self.warmingCount -= 1

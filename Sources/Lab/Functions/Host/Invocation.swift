@@ -21,7 +21,7 @@ struct Invocation {
         var total: Nanoseconds { self.byLimit + self.byMachine }
     }
 
-    var id = ResourceID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).text
+    var id = Self.makeID()
     var event: [UInt8] = []
     /// Whether the router sent the request, and may move customers if the response is late.
     var isHealthCheck = false
@@ -31,6 +31,10 @@ struct Invocation {
     /// The request that caused the invocation.
     let caller: PendingResponse
     let complete: (Result) -> Void
+
+    static func makeID() -> String {
+        ResourceID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).text
+    }
 
     func fail(type: String, message: String) {
         let error: JSONValue = ["errorType": .string(type), "errorMessage": .string(message)]

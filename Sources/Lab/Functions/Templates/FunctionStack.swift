@@ -4,11 +4,15 @@ import Services
 
 /// The parts of a template that run in one region, and a list of those that do not.
 struct FunctionStack: Sendable {
-    /// The functions that a route or a stream invokes.
+    /// The functions that a route, a stream or a message invokes.
     var functions: [FunctionDefinition] = []
     var routes: [HTTPRoute] = []
     var storedValues: [StoredValue] = []
     var streams: [StreamEventSource] = []
+    var messageSources: [MessageSource] = []
+    var feeds: [QueueFeed] = []
+    /// The attributes of the template's queues, by the queues' names.
+    var queueAttributes: [String: [String: String]] = [:]
     var resources: [ProvidedResource] = []
     var idleConsumers: [IdleConsumer] = []
     /// Whether a part that Atoll does not run, such as a rule, can send to a queue.
@@ -47,6 +51,8 @@ struct FunctionDefinition: Codable, Sendable {
     var memoryMegabytes = 128
     /// The concurrency above which Lambda throttles the function.
     var reservedConcurrency: Int?
+    /// Whether only a template's messages invoke the function, so that a run can go on without it.
+    var isOptional = false
     /// The program and its arguments; empty until a copy is prepared.
     var command: [String] = []
 }

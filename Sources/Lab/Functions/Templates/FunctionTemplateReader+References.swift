@@ -59,6 +59,7 @@ extension FunctionTemplateReader {
                 ?? "https://sqs.\(self.region).amazonaws.com/\(EmulatedAccount.id)/\(queue)"
             self.define(id, as: url)
             self.define(id + ".QueueUrl", as: url)
+            self.queues[queue] = resource
             self.define(id + ".QueueName", as: queue)
             self.define(id + ".Arn", as: self.makeARN("sqs", queue))
         case "AWS::SNS::Topic":

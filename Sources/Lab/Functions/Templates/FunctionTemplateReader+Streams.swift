@@ -3,7 +3,7 @@ import Services
 import TableTemplates
 import YAML
 
-/// Reads the subscriptions of functions to DynamoDB streams, and lists all other event sources.
+/// Reads the subscriptions of functions to DynamoDB streams, and their other event sources.
 extension FunctionTemplateReader {
     private static let numberSettings = [
         "BatchSize", "MaximumBatchingWindowInSeconds", "ParallelizationFactor",
@@ -17,8 +17,11 @@ extension FunctionTemplateReader {
                 let type = event.value["Type"]?.text ?? "unknown"
                 guard type != "Api", type != "HttpApi" else { continue }
                 guard type == "DynamoDB", let properties = event.value["Properties"] else {
-                    self.omit("the \(type) event of \(function.id)")
-                    self.addConsumer(function.id, ofEvent: event.value, type: type)
+                    let isRead = self.readOrOmit("the \(type) event of \(function.id)") {
+                        () throws(ValueError) in
+                        try self.addMessageEvent(event.value, type: type, of: function.id)
+                    }
+                    if !isRead { self.addConsumer(function.id, ofEvent: event.value, type: type) }
                     continue
                 }
                 let arn = try self.text(of: properties["Stream"]) ?? ""
@@ -41,8 +44,13 @@ extension FunctionTemplateReader {
                 return
             }
             let source = "event source mapping \(mapping.id)"
-            self.omit("the " + source)
-            if let function {
+            let isRead = self.readOrOmit("the " + source) { () throws(ValueError) in
+                guard let function, let properties = mapping.entry.value["Properties"] else {
+                    return false
+                }
+                return try self.addQueue(mapping["EventSourceArn"], function: function, properties)
+            }
+            if let function, !isRead {
                 self.addConsumer(function, of: source, arn: mapping["EventSourceArn"])
             }
         }

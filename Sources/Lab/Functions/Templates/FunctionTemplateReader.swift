@@ -7,7 +7,7 @@ import YAML
 
 /// Reads the functions of a service's templates, and their event sources, for one region.
 ///
-/// It evaluates a function's properties only if a route or a stream invokes the function. A helper
+/// It evaluates a function's properties only if some event source invokes the function. A helper
 /// function that the CDK adds therefore needs no code.
 final class FunctionTemplateReader {
     typealias ValueError = StackTemplate.ValueError
@@ -36,6 +36,10 @@ final class FunctionTemplateReader {
     private(set) var resources: [Resource] = []
     /// The functions, by their names on AWS.
     var functions: [String: Resource] = [:]
+    /// The queues, by their names on AWS.
+    var queues: [String: Resource] = [:]
+    /// The logical IDs of further resources that `stack` describes, beside `handledTypes`.
+    var handledResources: Set<String> = []
     /// The index of each route in `stack`, by its method and the shape of its path.
     var routeIndices: [[String]: Int] = [:]
     private var omitted: Set<String> = []
@@ -71,6 +75,7 @@ final class FunctionTemplateReader {
             try self.readRoutes()
             self.readStoredValues(addresses: addresses, isFinal: true)
             try self.readStreamEvents()
+            self.readSubscribers()
             try self.readInvokedFunctions()
         } catch {
             throw error.error
@@ -79,7 +84,7 @@ final class FunctionTemplateReader {
             let message = "has more than \(Self.functionsMax) functions to run"
             throw InputError(deployment.path, message, hint: "Leave some out with skip.")
         }
-        self.readSubscribers()
+        self.readConsumerFunctions(atMost: Self.functionsMax)
         self.listOtherResources()
         return self.stack
     }
@@ -88,11 +93,12 @@ final class FunctionTemplateReader {
         let invoked = Set(
             self.stack.routes.compactMap(\.function) + self.stack.streams.map(\.function)
         )
+        let consumers = Set(self.stack.messageSources.map(\.function))
         var seen: Set<String> = []
         for (name, resource) in self.functions.sorted(by: { $0.key < $1.key }) {
             self.current = resource.index
             guard invoked.contains(resource.id) else {
-                self.omit("the function \(resource.id)")
+                if !consumers.contains(resource.id) { self.omit("the function \(resource.id)") }
                 continue
             }
             guard seen.insert(resource.id).inserted else {
@@ -109,6 +115,7 @@ final class FunctionTemplateReader {
     private func listOtherResources() {
         let others = self.resources.filter {
             !self.handledTypes.contains($0.type) && !StackTemplate.isTable($0.entry.value)
+                && !self.handledResources.contains($0.id)
         }
         for (type, group) in Dictionary(grouping: others, by: \.type).sorted(by: { $0.key < $1.key }
         ) {

@@ -14,6 +14,9 @@ extension FailureCause.Kind {
             "Let each region serve calls by itself, or stop waiting for the other one."
         case .crossRegionDependency: "Give each copy the DynamoDB endpoint of its own region."
         case .discardedRecords: "Fix the function, or give its trigger more retries."
+        case .failedMessages: "Fix the function; its service's log has the errors."
+        case .strandedMessages:
+            "Store the work in a global table before you confirm it, so another region can do it."
         case .expiredItem: "Remove or extend the TTL attribute when you confirm an item."
         case .failedCondition:
             "Let the region that gets the customers take over the lock or the lease sooner."

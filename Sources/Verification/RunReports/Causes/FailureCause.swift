@@ -37,6 +37,7 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case crossRegionCall = "cross-region-call"
         case expiredItem = "expired-item"
         case failedCondition = "failed-condition"
+        case failedMessages = "failed-messages"
         case indexLag = "index-lag"
         case noRequest = "no-request"
         case pausedIndex = "paused-index"
@@ -45,6 +46,7 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case replicationLag = "replication-lag"
         case requestErrors = "request-errors"
         case staleRead = "stale-read"
+        case strandedMessages = "stranded-messages"
         case throttling
         case transactionConflict = "transaction-conflict"
         case twoWinners = "two-winners"
@@ -126,6 +128,9 @@ public struct FailureCause: Codable, Equatable, Sendable {
             var cause = data.explainAudit()?.appending("; \(check.failure ?? "")")
             cause?.includesAudit = true
             return cause
+        }
+        if let metric = check.metric, ExperimentMetric.messageMetrics.contains(metric) {
+            return self.explainMessages(metric, in: run.report)
         }
         guard let evidence = run.evidence(for: check) else { return nil }
         // The causes of losses cover all items, so they cannot explain the count of only some.

@@ -88,6 +88,7 @@ public struct RunReport: ReportPart {
     public var verify: Audit?
     @OmitIfNil public var journeys: Journeys?
     @OmitIfNil public var outside: [OutsideService]?
+    @OmitIfNil public var messages: [MessageSource]?
     /// The trials of `--all-orders`, whose report has no expectations and no metrics.
     @OmitIfNil public var trials: [Trial]?
     /// Lasting anomalies come first.

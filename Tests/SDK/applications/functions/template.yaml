@@ -42,7 +42,7 @@ Resources:
         Rest: {Type: Api, Properties: {Path: "/v1/{rest+}", Method: any, Auth: {Authorizer: Users}}}
         Http: {Type: HttpApi, Properties: {Path: "/v2/{id}", Method: any}}
         Hasty: {Type: HttpApi, Properties: {Path: /hasty, Method: get, TimeoutInMillis: 50}}
-        Work: {Type: SQS, Properties: {Queue: !GetAtt Queue.Arn}}
+        Work: {Type: SQS, Properties: {Queue: !GetAtt Queue.Arn, Enabled: false}}
   Short:
     Type: AWS::Serverless::Function
     Properties:

@@ -1,0 +1,112 @@
+import CommandKit
+import EventLoop
+import ExperimentMetrics
+import HTTP
+import HTTPClient
+import JSON
+import Primitives
+
+/// The delivery of one source's messages to its function in one region.
+@MainLoop protocol MessageConsumer: AnyObject, Sendable {
+    var invoker: FunctionInvoker { get }
+    /// The queue in which the messages stay until they are finished; nil for a schedule.
+    var queue: EmulatedQueue? { get }
+    /// Whether failed messages wait for another attempt.
+    var hasRetries: Bool { get }
+
+    func start()
+    /// Whether messages remain other than those that wait for a retry; `depth` is the queue's.
+    func isBusy(at depth: EmulatedQueue.Depth) -> Bool
+    /// Ends the wait of all failed messages.
+    func retryNow() async
+    /// Returns the number of unfinished messages that are not counted as failed.
+    func countRemaining(at depth: EmulatedQueue.Depth) -> Int
+}
+
+/// Invokes one function of one copy for one source, and counts the results.
+@MainLoop final class FunctionInvoker {
+    enum Result {
+        case returned([UInt8])
+        /// The function failed with Lambda's error object.
+        case failed(JSONValue)
+        /// The function was throttled, or its copy was killed.
+        case unavailable
+    }
+
+    /// The pause before a consumer checks again for work that no event announces.
+    static let pollMilliseconds: UInt64 = 50
+
+    let function: FunctionDefinition
+    let loop: EventLoop
+    /// The most invocations at a time.
+    let concurrency: Int
+    var outcome: MessageSourceOutcome
+    /// The number of batches that have started and are not finished.
+    private(set) var runningCount = 0
+    /// A number that grows with every start and every end of a batch.
+    private(set) var activity = 0
+    /// Whether the run waits for the remaining messages, so that no batch waits for its window.
+    var isDraining = false
+    var isStopped = false
+    private let port: UInt16
+    private let isCopyRunning: @MainLoop () -> Bool
+
+    init(
+        _ function: FunctionDefinition,
+        outcome: MessageSourceOutcome,
+        port: UInt16,
+        concurrency: Int,
+        on loop: EventLoop,
+        isCopyRunning: @escaping @MainLoop () -> Bool
+    ) {
+        precondition(concurrency > 0, "a consumer could never run")
+        (self.function, self.outcome, self.port, self.loop) = (function, outcome, port, loop)
+        (self.concurrency, self.isCopyRunning) = (concurrency, isCopyRunning)
+    }
+
+    /// Whether the copy can be invoked; while it cannot, no message uses up an attempt.
+    var isUp: Bool { !self.isStopped && self.isCopyRunning() }
+    var hasRoom: Bool { self.isUp && self.runningCount < self.concurrency }
+
+    func pause() async { await self.loop.sleep(milliseconds: Self.pollMilliseconds) }
+
+    /// Runs the handling of one batch beside the caller.
+    func startBatch(_ work: @escaping @MainLoop () async -> Void) {
+        self.runningCount += 1
+        self.activity += 1
+        MainLoop.startTask {
+            await work()
+            self.runningCount -= 1
+            self.activity += 1
+        }
+    }
+
+    func invoke(_ event: JSONValue) async -> Result {
+        let path = "\(FunctionHost.invocationPrefix)\(self.function.id)/invocations"
+        let request = HTTPRequestBuilder(method: "POST", target: path, host: "localhost")
+        let bytes = request.serialize(body: event.serialized())
+        let response: (status: Int, isError: Bool, body: [UInt8])? = await withCheckedContinuation {
+            continuation in
+            let timeout = EmulatorClient.patientTimeout
+            self.loop.sendHTTPRequest(bytes, port: self.port, timeout: timeout) { result in
+                let response = try? result.get()
+                continuation.resume(
+                    returning: response.map { ($0.status, $0.isFunctionError, Array($0.body)) }
+                )
+            }
+        }
+        guard let response, response.status == 200, !self.isStopped else { return .unavailable }
+        guard response.isError else { return .returned(response.body) }
+        let error = (try? JSONValue(parsing: response.body)) ?? [:]
+        let parts = [error["errorType"]?.string, error["errorMessage"]?.string].compactMap { $0 }
+        self.outcome.lastError = String(parts.joined(separator: ": ").prefix(300))
+        return .failed(error)
+    }
+}
+
+extension ReceivedResponse {
+    /// Whether the response to an invocation has Lambda's error object.
+    var isFunctionError: Bool {
+        String(decoding: self.headers, as: UTF8.self).contains("X-Amz-Function-Error:")
+    }
+}

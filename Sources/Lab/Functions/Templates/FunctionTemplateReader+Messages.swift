@@ -1,0 +1,261 @@
+import AutoScalingService
+import DynamoAPI
+import JSON
+import Primitives
+import Services
+import TableTemplates
+import UserText
+import YAML
+
+/// Reads the queues, topics, buses and schedules that invoke functions or feed queues.
+///
+/// A source that Atoll cannot run is never an error, because the rest of the template can run.
+extension FunctionTemplateReader {
+    /// Returns the result of `read`; an error becomes an omission, and the result false.
+    func readOrOmit(_ part: String, _ read: () throws(ValueError) -> Bool) -> Bool {
+        do {
+            if try read() { return true }
+            self.omit(part)
+        } catch {
+            self.omit("\(part) (\(error.error.message))")
+        }
+        return false
+    }
+
+    /// Returns the name in the ARN of one of the region's resources; nil for any other value.
+    func localName(of node: YAMLNode?, in service: String) throws(ValueError) -> String? {
+        let parts = try self.localText(of: node)?.split(separator: ":") ?? []
+        return parts.count == 6 && parts[2] == service && parts[3] == self.region
+            ? String(parts[5]) : nil
+    }
+
+    /// Returns false if Atoll does not deliver this SAM event.
+    func addMessageEvent(_ event: YAMLNode, type: String, of function: String) throws(ValueError)
+        -> Bool
+    {
+        guard let properties = try self.evaluate(event["Properties"]) else { return false }
+        guard try self.isEnabled(properties) else { return false }
+        switch type {
+        case "SQS": return try self.addQueue(properties["Queue"], function: function, properties)
+        case "SNS":
+            guard let route = try self.readSubscription(to: properties["Topic"], properties) else {
+                return false
+            }
+            guard let queue = try self.evaluate(properties["SqsSubscription"]),
+                queue.text?.lowercased() != "false"
+            else { return self.addSource(.route(route), of: function) }
+            guard queue.text == nil else {
+                let name = "\(function)-\(self.stack.feeds.count)-queue"
+                self.stack.resources.append(ProvidedResource(service: .sqs, name: name))
+                self.stack.feeds.append(QueueFeed(route: route, queue: name))
+                return self.addSource(.queue(name, QueueMapping()), of: function)
+            }
+            guard try self.addTarget(queue["QueueArn"], of: route) else { return false }
+            return try self.addQueue(queue["QueueArn"], function: function, queue)
+        case "EventBridgeRule", "CloudWatchEvent":
+            guard let route = try self.readRule(properties, key: "Pattern", target: properties)
+            else { return false }
+            return self.addSource(.route(route), of: function)
+        case "Schedule", "ScheduleV2":
+            return try self.addSchedule(properties, input: properties["Input"], of: function)
+        default: return false
+        }
+    }
+
+    func isEnabled(_ properties: YAMLNode) throws(ValueError) -> Bool {
+        let state = try self.text(of: properties["State"])
+        return try self.text(of: properties["Enabled"])?.lowercased() != "false"
+            && state != "DISABLED"
+    }
+
+    private func addSource(_ origin: MessageSource.Origin, of function: String) -> Bool {
+        self.stack.messageSources.append(MessageSource(function: function, origin: origin))
+        return true
+    }
+
+    /// Returns false if the ARN is not that of a queue in the region.
+    func addQueue(_ arn: YAMLNode?, function: String, _ properties: YAMLNode) throws(ValueError)
+        -> Bool
+    {
+        guard let queue = try self.localName(of: arn, in: "sqs"), try self.isEnabled(properties)
+        else { return false }
+        var mapping = QueueMapping()
+        mapping.batchSize =
+            try self.integer("BatchSize", of: properties, in: 1...10_000) ?? mapping.batchSize
+        let window = try self.integer("MaximumBatchingWindowInSeconds", of: properties, in: 0...300)
+        mapping.window = .seconds(UInt64(window ?? 0))
+        mapping.concurrency =
+            try self.integer("MaximumConcurrency", of: properties["ScalingConfig"], in: 2...1_000)
+        mapping.reportsFailures =
+            try self.json(of: properties["FunctionResponseTypes"])?.array?
+            .contains("ReportBatchItemFailures") == true
+        for filter in try self.json(of: properties["FilterCriteria"])?.arrayMember("Filters") ?? []
+        {
+            let text = filter["Pattern"]?.string ?? ""
+            let pattern = EventPattern(json: text)
+            guard let pattern, pattern.validationError == nil else {
+                let problem = pattern?.validationError ?? "it is no JSON object"
+                throw self.makeError(at: properties, "cannot use a filter: \(problem)")
+            }
+            mapping.filters.append(pattern)
+        }
+        return self.addSource(.queue(queue, mapping), of: function)
+    }
+
+    private func integer(_ key: String, of parent: YAMLNode?, in range: ClosedRange<Int>)
+        throws(ValueError) -> Int?
+    {
+        try self.integer(of: self.evaluate(parent)?[key], named: key, in: range)
+    }
+
+    func readSubscription(to arn: YAMLNode?, _ properties: YAMLNode) throws(ValueError)
+        -> MessageRoute?
+    {
+        guard let topic = try self.localName(of: arn, in: "sns") else { return nil }
+        var attributes: [String: String] = [:]
+        attributes["FilterPolicy"] = try self.document(of: properties["FilterPolicy"])?.compactText
+        attributes["FilterPolicyScope"] = try self.text(of: properties["FilterPolicyScope"])
+        if try self.text(of: properties["RawMessageDelivery"])?.lowercased() == "true" {
+            attributes["RawMessageDelivery"] = "true"
+        }
+        return .topic(topic, attributes: attributes)
+    }
+
+    /// `key` names the rule's pattern.
+    func readRule(_ rule: YAMLNode, key: String, target: YAMLNode) throws(ValueError)
+        -> MessageRoute?
+    {
+        guard let pattern = try self.document(of: rule[key]) else { return nil }
+        var bus = try self.text(of: rule["EventBusName"]) ?? "default"
+        if bus.hasPrefix("arn:") {
+            guard let name = try self.localName(of: rule["EventBusName"], in: "events") else {
+                return nil
+            }
+            bus = String(name.trimmingPrefix("event-bus/"))
+        }
+        var members: JSONValue = [:]
+        members["SqsParameters"] = try self.json(of: target["SqsParameters"])
+        // Not every emulator applies Input and InputPath, and a transformer can express both.
+        if let input = try self.text(of: target["Input"]) {
+            members["InputTransformer"] = ["InputTemplate": .string(input)]
+        } else if let path = try self.text(of: target["InputPath"]), path != "$" {
+            members["InputTransformer"] = [
+                "InputPathsMap": ["part": .string(path)], "InputTemplate": "<part>",
+            ]
+        } else {
+            members["InputTransformer"] = try self.json(of: target["InputTransformer"])
+        }
+        return .bus(bus, pattern: pattern, target: members)
+    }
+
+    /// Returns false if the ARN is that of neither a function nor a queue in the region.
+    func addTarget(_ arn: YAMLNode?, of route: MessageRoute) throws(ValueError) -> Bool {
+        if let queue = try self.localName(of: arn, in: "sqs") {
+            self.stack.feeds.append(QueueFeed(route: route, queue: queue))
+            return true
+        }
+        guard let function = try self.findFunction(arn) else { return false }
+        return self.addSource(.route(route), of: function)
+    }
+
+    func addSchedule(_ properties: YAMLNode, input: YAMLNode?, of function: String)
+        throws(ValueError) -> Bool
+    {
+        guard let node = properties["Schedule"] ?? properties["ScheduleExpression"],
+            let text = try self.text(of: node)
+        else { return false }
+        guard let expression = ScheduleExpression(text) else {
+            throw self.makeError(at: node, "'\(text)' is no rate, cron or at expression")
+        }
+        let zone = try self.text(of: properties["ScheduleExpressionTimezone"]) ?? "UTC"
+        guard zone == "UTC" || text.hasPrefix("rate"), properties["StartDate"] == nil,
+            properties["EndDate"] == nil
+        else { throw self.makeError(at: node, "it has a time zone, a start or an end") }
+        let event = try self.document(of: input)
+        return self.addSource(.schedule(text, expression, input: event), of: function)
+    }
+
+    /// Reads a function's retries and failure queues, from its own properties and other resources.
+    func readRetries(of function: Resource) throws(ValueError) -> AsynchronousRetries {
+        func property(_ key: String) throws(ValueError) -> YAMLNode? {
+            let isSAM = function.type == Self.functionTypes[0]
+            return try self.evaluate(
+                function[key] ?? (isSAM ? self.global(key, of: "Function") : nil)
+            )
+        }
+        func queue(_ arn: YAMLNode?) throws(ValueError) -> String? {
+            let name = try self.localName(of: arn, in: "sqs")
+            if name == nil { self.omit("the failure destination of \(function.id)") }
+            return name
+        }
+        var retries = AsynchronousRetries()
+        let key = function.type == Self.functionTypes[0] ? "DeadLetterQueue" : "DeadLetterConfig"
+        if let target = try property(key) {
+            retries.deadLetterQueue = try queue(target["TargetArn"])
+        }
+        var config = try property("EventInvokeConfig")
+        for other in self.resources
+        where other.type == "AWS::Lambda::EventInvokeConfig" && other.index == function.index {
+            guard try self.findFunction(other["FunctionName"]) == function.id else { continue }
+            config = other.entry.value["Properties"]
+            self.handledResources.insert(other.id)
+        }
+        retries.count =
+            try self.integer("MaximumRetryAttempts", of: config, in: 0...2) ?? retries.count
+        if let age = try self.integer("MaximumEventAgeInSeconds", of: config, in: 60...21_600) {
+            retries.ageMax = .seconds(UInt64(age))
+        }
+        let destinations = try self.evaluate(config?["DestinationConfig"])
+        if let target = try self.evaluate(destinations?["OnFailure"]) {
+            retries.failureDestination = try queue(target["Destination"])
+        }
+        if destinations?["OnSuccess"] != nil {
+            self.omit("the success destination of \(function.id)")
+        }
+        return retries
+    }
+
+    /// Returns the attributes of a queue that decide when its messages are delivered.
+    func readAttributes(ofQueue queue: Resource) throws(ValueError) -> [String: String] {
+        var attributes: [String: String] = [:]
+        for key in ["VisibilityTimeout", "DelaySeconds"] {
+            attributes[key] = try self.text(of: queue[key])
+        }
+        attributes["RedrivePolicy"] = try self.document(of: queue["RedrivePolicy"])?.compactText
+        return attributes
+    }
+
+    /// Evaluates a property that is either a structure or a string with JSON.
+    private func document(of node: YAMLNode?) throws(ValueError) -> JSONValue? {
+        let value = try self.json(of: node)
+        guard let node, let text = value?.string else { return value }
+        guard let parsed = try? JSONValue(parsing: Array(text.utf8)) else {
+            throw self.makeError(at: node, "line \(node.line) has malformed JSON")
+        }
+        return parsed
+    }
+
+    /// Evaluates a node with all its members and elements.
+    private func json(of node: YAMLNode?) throws(ValueError) -> JSONValue? {
+        guard let value = try self.evaluate(node) else { return node?.isNull == true ? .null : nil }
+        if let text = value.text {
+            // The result of an intrinsic function is always a string.
+            guard node?.text != nil, !value.isQuoted,
+                let literal = try? JSONValue(parsing: Array(text.utf8)),
+                literal.bool != nil || literal.numberText != nil
+            else { return .string(text) }
+            return literal
+        }
+        var (elements, object): ([JSONValue], JSONValue) = ([], [:])
+        for entry in value.entries { object[entry.key] = try self.json(of: entry.value) }
+        for element in value.elements {
+            if let json = try self.json(of: element) { elements.append(json) }
+        }
+        if case .mapping = value.content { return object }
+        return .array(elements)
+    }
+}
+
+extension JSONValue {
+    var compactText: String { String(decoding: self.serialized(), as: UTF8.self) }
+}
