@@ -32,8 +32,12 @@ public enum StackRegions {
     }
 
     /// Returns the regions that the manifest of a `cdk.out` folder gives its stacks.
+    ///
+    /// For a Terraform plan or state, they are the regions of its functions.
     public static func findPinned(in path: String) -> [String] {
-        let regions = ((try? CloudFormationStack.findStacks(at: path)) ?? []).compactMap(\.region)
+        let regions =
+            ((try? CloudFormationStack.findStacks(at: path)) ?? []).compactMap(\.region)
+            + TerraformStack.findFunctionRegions(at: path)
         var seen: Set<String> = []
         return regions.filter { seen.insert($0).inserted }
     }

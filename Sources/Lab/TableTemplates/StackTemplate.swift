@@ -3,7 +3,7 @@ public import YAML
 
 /// A CloudFormation or SAM template as deployed in one region, for readers of other resources.
 ///
-/// A `serverless.yml` is translated into such a template.
+/// A `serverless.yml` or a Terraform plan is translated into such a template.
 public struct StackTemplate {
     /// A value that is invalid, or that only AWS knows.
     public struct ValueError: Error {
@@ -18,12 +18,15 @@ public struct StackTemplate {
     public private(set) var resources: [YAMLEntry] = []
     /// The parts of the file that `root` does not describe, as noun phrases.
     public private(set) var omissions: [String] = []
+    /// The other regions in which the file has resources.
+    public private(set) var otherRegions: Set<String> = []
     private var evaluator: TemplateEvaluator
 
     /// Opens a template, or the stacks of a `cdk.out` folder that can be in the region.
     public static func open(_ deployment: StackDeployment, tables: DeployedTables)
         throws(InputError) -> [StackTemplate]
     {
+        try TerraformSources.rejectSource(at: deployment.path)
         let region = deployment.region
         var settings = TableDefinitionFile.Settings(regions: [region])
         settings.parameters = deployment.parameters.filter { $0.key != "AWS::Region" }
@@ -50,6 +53,16 @@ public struct StackTemplate {
         let region = settings.regions[0]
         if TableFileReader.isServerless(root) {
             (root, stack, self.omissions) = reader.translateServerless(root, in: region)
+        } else if TerraformFile.isFormat(of: root) {
+            var plan = TerraformStack(
+                root,
+                at: stack.path,
+                region: region,
+                parameters: settings.parameters
+            )
+            root = try plan.translate(path: stack.path)
+            (self.omissions, self.otherRegions) = (plan.omissions, plan.otherRegions)
+            reader.functions.unknownValues = plan.unknownValues
         } else if let packaged = ServerlessPackage(template: stack.path)?.region, packaged != region
         {
             self.omissions = ["a package for \(region) (it runs the one for \(packaged))"]

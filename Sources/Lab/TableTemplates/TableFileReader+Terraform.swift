@@ -14,6 +14,8 @@ extension TableFileReader {
 
     mutating func readTerraform(_ root: YAMLNode) {
         let file = TerraformFile(root)
+        let resolver =
+            TerraformResolver(file, at: self.path, region: "", overrides: self.functions.overrides)
         var (parts, copies) = ([Int: [Resource]](), Set<Int>())
         for resource in file.others where !self.isFull {
             let (type, values) = (resource.type, resource.values)
@@ -46,7 +48,7 @@ extension TableFileReader {
         }
         for (index, table) in file.tables.enumerated() where !self.isFull && !copies.contains(index)
         {
-            self.readTerraformTable(table, parts: parts[index] ?? [], in: file)
+            self.readTerraformTable(table, parts: parts[index] ?? [], resolver: resolver)
         }
     }
 
@@ -78,11 +80,12 @@ extension TableFileReader {
     private mutating func readTerraformTable(
         _ resource: Resource,
         parts: [Resource],
-        in file: TerraformFile
+        resolver: TerraformResolver
     ) {
         let (address, own) = (resource.address, resource.values)
-        let home = self.functions.lookUpOverride("AWS::Region") ?? file.region(of: resource)
-        let replicas = self.collectReplicas(of: own, parts: parts, home: home, in: file)
+        self.functions.used.insert(resolver.regionParameter(of: resource))
+        let home = self.functions.lookUpOverride("AWS::Region") ?? resolver.region(of: resource)
+        let replicas = self.collectReplicas(of: own, parts: parts, home: home, resolver: resolver)
         let values = own.settingMember("replica", to: own.makeSequence(replicas))
         var table = self.convertProperties(Self.convertTerraformTable(values), of: address)
         if table["TableName"] == nil, self.functions.overrides[address] == nil {
@@ -127,7 +130,7 @@ extension TableFileReader {
         of table: YAMLNode,
         parts: [Resource],
         home: String?,
-        in file: TerraformFile
+        resolver: TerraformResolver
     ) -> [YAMLNode] {
         var blocks = table["replica"]?.elements ?? []
         // A list of more than `elementsMax` blocks is rejected later.
@@ -139,7 +142,7 @@ extension TableFileReader {
             }
             guard part.type == "aws_dynamodb_table_replica" else { continue }
             let key = part.address + ".region"
-            guard let region = self.functions.lookUpOverride(key) ?? file.region(of: part),
+            guard let region = self.functions.lookUpOverride(key) ?? resolver.region(of: part),
                 region != home
             else {
                 guard self.settings.chosen == nil else { continue }

@@ -75,7 +75,7 @@ struct TableFileReader {
             self.readTemplate(root, stack)
         } else if Self.isServerless(root) {
             self.readServerless(root, deployed: stack.deployedTables)
-        } else if root["terraform_version"] != nil || root["planned_values"] != nil {
+        } else if TerraformFile.isFormat(of: root) {
             self.readTerraform(root)
         } else if let model = root["DataModel"] {
             self.readWorkbench(model, in: file)

@@ -29,6 +29,8 @@ struct TemplateEvaluator {
     ]
     /// The values of the resources, attributes and exports that exist locally.
     var localValues: [String: String] = [:]
+    /// The error for a name without a value, where the usual one would mislead.
+    var unknownValues: [String: String] = [:]
     /// The names that were looked up, whether or not they had a value.
     var used: Set<String> = []
     /// The Serverless Framework's configuration, if that is the file.
@@ -217,7 +219,8 @@ struct TemplateEvaluator {
         else {
             throw EvaluationError(
                 node,
-                "\(name) can be resolved only on AWS; \(self.missingValueHint(name))",
+                self.unknownValues[name]
+                    ?? "\(name) can be resolved only on AWS; \(self.missingValueHint(name))",
                 isKnownOnlyOnAWS: true
             )
         }

@@ -1,10 +1,12 @@
 import YAML
 
-/// The DynamoDB resources of a Terraform plan or state, and the references between them.
+/// The resources of a Terraform plan or state, and the references between them.
 struct TerraformFile {
-    /// One instance of a managed resource.
+    /// One instance of a resource or a data source.
     struct Resource {
         var address: String
+        /// The address with its module and its key, which `address` lacks in a state file.
+        var id: String
         var type: String
         var values: YAMLNode
     }
@@ -13,10 +15,13 @@ struct TerraformFile {
     private(set) var tables: [Resource] = []
     /// The other managed resources of all modules.
     private(set) var others: [Resource] = []
+    private(set) var dataSources: [Resource] = []
 
-    private let root: YAMLNode
+    let root: YAMLNode
     /// A plan's `resource` and `module` blocks, by address without instance keys.
-    private var blocks: [[String]: YAMLNode] = [:]
+    private(set) var blocks: [[String]: YAMLNode] = [:]
+    /// A plan's `after_unknown` of each resource.
+    private var unknowns: [String: YAMLNode] = [:]
     private var tablesByName: [String: [Int]] = [:]
     private var tablesByBlock: [[String]: [(index: Int, address: Address)]] = [:]
 
@@ -25,10 +30,14 @@ struct TerraformFile {
 
     init(_ root: YAMLNode) {
         self.root = root
-        var modules = [(root["planned_values"] ?? root["values"])?["root_module"] ?? root]
-        while let module = modules.popLast() {
-            modules += (module["child_modules"]?.elements ?? []).reversed()
-            for resource in module["resources"]?.elements ?? [] { self.addInstances(of: resource) }
+        let state = (root["planned_values"] ?? root["values"])?["root_module"] ?? root
+        self.addResources(in: state, onlyData: false)
+        // A plan has the data sources that it has already read in its prior state.
+        if let prior = root["prior_state"]?["values"]?["root_module"] {
+            self.addResources(in: prior, onlyData: true)
+        }
+        for change in root["resource_changes"]?.elements ?? [] {
+            self.unknowns[change["address"]?.text ?? ""] = change["change"]?["after_unknown"]
         }
         var sources = [([String](), root["configuration"]?["root_module"])]
         while let (path, module) = sources.popLast() {
@@ -42,16 +51,37 @@ struct TerraformFile {
         }
     }
 
+    private mutating func addResources(in state: YAMLNode, onlyData: Bool) {
+        var modules = [state]
+        while let module = modules.popLast() {
+            modules += (module["child_modules"]?.elements ?? []).reversed()
+            for resource in module["resources"]?.elements ?? []
+            where !onlyData || resource["mode"]?.text == "data" { self.addInstances(of: resource) }
+        }
+    }
+
     private mutating func addInstances(of resource: YAMLNode) {
-        guard resource["mode"]?.text != "data", resource["deposed_key"] == nil,
-            let type = resource["type"]?.text
-        else { return }
+        guard resource["deposed_key"] == nil, let type = resource["type"]?.text else { return }
         let address = resource["address"]?.text ?? "\(type).\(resource["name"]?.text ?? "")"
+        let isData = resource["mode"]?.text == "data"
+        // A state file has a resource's module and its instances' keys apart from its name.
+        let prefix = (resource["module"]?.text.map { $0 + "." } ?? "") + (isData ? "data." : "")
         let instances = (resource["instances"]?.elements ?? []).filter { $0["deposed"] == nil }
-        let all = resource["values"].map { [$0] } ?? instances.compactMap { $0["attributes"] }
+        let all =
+            resource["values"].map { [(address, $0)] }
+            ?? instances.compactMap { instance in
+                let key = instance["index_key"]?.text.map {
+                    Int($0) == nil ? "[\"\($0)\"]" : "[\($0)]"
+                }
+                return instance["attributes"].map { (prefix + address + (key ?? ""), $0) }
+            }
         let parsed = Address(address)
-        for values in all {
-            let instance = Resource(address: address, type: type, values: values)
+        for (id, values) in all {
+            let instance = Resource(address: address, id: id, type: type, values: values)
+            guard !isData else {
+                self.dataSources.append(instance)
+                continue
+            }
             guard type == "aws_dynamodb_table" else {
                 self.others.append(instance)
                 continue
@@ -64,23 +94,37 @@ struct TerraformFile {
         }
     }
 
-    /// Returns a resource's own region, or its provider's if that is a constant or a variable.
-    func region(of resource: Resource) -> String? {
-        let own =
-            resource.values.nonEmptyMember("region")?.text
-            ?? TableCreationPlanBuilder.region(ofARN: resource.values["arn"]?.text)
-        if let own { return own }
-        let key = self.blocks[Address(resource.address).names]?["provider_config_key"]?.text
-        var providers = (self.root["configuration"]?["provider_config"]?.entries ?? []).filter {
+    static func isFormat(of root: YAMLNode) -> Bool {
+        root["terraform_version"] != nil || root["planned_values"] != nil
+    }
+
+    /// Returns the region in a resource's own attributes.
+    func ownRegion(of resource: Resource) -> String? {
+        // The `arn` of a rule's target is that of the receiver.
+        let arn = resource.type == "aws_cloudwatch_event_target" ? nil : resource.values["arn"]
+        return resource.values.nonEmptyMember("region")?.text
+            ?? TableCreationPlanBuilder.region(ofARN: arn?.text).flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// Returns the name of a resource's provider in a plan, such as `aws.europe`.
+    func providerKey(of resource: Resource) -> String? {
+        self.blocks[Address(resource.id).names]?["provider_config_key"]?.text
+    }
+
+    func provider(of resource: Resource) -> YAMLNode? {
+        let all = self.root["configuration"]?["provider_config"]?.entries ?? []
+        let key = self.providerKey(of: resource)
+        let configured = all.filter {
             $0.value["name"]?.text == "aws" && $0.value["expressions"] != nil
         }
-        if key == "aws" || providers.count > 1 { providers.removeAll { $0.key != key } }
-        guard let region = providers.first?.value["expressions"]?["region"] else { return nil }
-        let references = region["references"]?.elements.compactMap(\.text) ?? []
-        guard references.count == 1, references[0].hasPrefix("var.") else {
-            return region["constant_value"]?.text
-        }
-        return self.root["variables"]?[String(references[0].dropFirst(4))]?["value"]?.text
+        if key != "aws", configured.count == 1 { return configured[0].value }
+        return configured.first { $0.key == key }?.value
+    }
+
+    /// Whether a planned mapping lacks a member because that is unknown until apply.
+    func hasUnknownMember(_ path: [String], of resource: Resource) -> Bool {
+        let node = path.reduce(self.unknowns[resource.id]) { ($0?.elements.first ?? $0)?[$1] }
+        return node?.entries.contains { $0.value.text == "true" } == true
     }
 
     /// Returns the indexes of the tables with a name, an ARN or an address.
@@ -154,11 +198,43 @@ struct TerraformFile {
     }
 
     /// An address or a reference, such as `module.shop["eu"].aws_dynamodb_table.carts[0]`.
-    private struct Address {
-        /// The parts between the dots; there is at least one.
+    struct Address: Hashable {
+        /// The parts between the dots; only the root module has none.
         var names = [""]
         /// The instance key of each part, or an empty string.
         var keys = [""]
+
+        /// The root module.
+        init() { (self.names, self.keys) = ([], []) }
+
+        /// The instance of a resource's module.
+        var module: Address {
+            var count = 0
+            while count + 2 < self.names.count, self.names[count] == "module" { count += 2 }
+            return self.dropLast(self.names.count - count)
+        }
+
+        var isData: Bool { self.names.dropFirst(self.module.names.count).first == "data" }
+        var withoutKey: Address { self.withKey("") }
+
+        func withKey(_ key: String) -> Address {
+            var address = self
+            address.keys = self.keys.dropLast() + [key]
+            return address
+        }
+
+        func dropLast(_ count: Int) -> Address {
+            var address = self
+            (address.names, address.keys) = (self.names.dropLast(count), self.keys.dropLast(count))
+            return address
+        }
+
+        func appending(_ names: [String]) -> Address {
+            var address = self
+            address.names += names
+            address.keys += names.map { _ in "" }
+            return address
+        }
 
         init(_ text: String) {
             var (isKey, isQuoted) = (false, false)

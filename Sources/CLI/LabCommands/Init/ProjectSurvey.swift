@@ -55,7 +55,9 @@ struct ProjectSurvey {
     private static let tableMarks = [
         "KeySchema", "AWS::Serverless::SimpleTable", "aws_dynamodb_table",
     ]
-    private static let functionMarks = ["AWS::Serverless::Function", "AWS::Lambda::Function"]
+    private static let functionMarks = [
+        "AWS::Serverless::Function", "AWS::Lambda::Function", "aws_lambda_function",
+    ]
     private static let serverlessNames = [
         "/serverless.yml", "/serverless.yaml", "/serverless.json",
     ]
@@ -70,7 +72,11 @@ struct ProjectSurvey {
             parts[path] = ServerlessOutline(at: path, region: self.regions[0])?.includedFiles
         }
         let included = Set(parts.values.joined())
-        for path in candidates where !path.hasSuffix(".py") {
+        let hasPlan = candidates.contains {
+            $0.hasSuffix(".json")
+                && Self.readText(at: $0).firstRange(of: "\"planned_values\"".utf8) != nil
+        }
+        for path in candidates where !path.hasSuffix(".py") && !(hasPlan && path.hasSuffix(".tf")) {
             guard parts[path] != nil || !included.contains(Files.resolvingSymlinks(path)) else {
                 continue
             }

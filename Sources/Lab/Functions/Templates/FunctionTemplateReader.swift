@@ -124,6 +124,9 @@ final class FunctionTemplateReader {
         }
         for template in self.templates {
             for part in template.omissions { self.omit(part) }
+            for region in template.otherRegions.subtracting(self.service.regions).sorted() {
+                self.omit("the resources in \(region)")
+            }
             let transform = template.root["Transform"]
             for name in ([transform] + (transform?.elements ?? [])).compactMap({ $0?.text })
             where !name.hasPrefix("AWS::") {
