@@ -64,6 +64,7 @@ def api(tmp_path_factory):
         "Own": secret(Name="own", SecretString="declared"),
         "Unset": secret(SecretString={"Ref": "Key"}),
         "Table": resource("SSM::Parameter", Name="/shop/table", Value={"Ref": "Orders"}),
+        "Bad": resource("SSM::Parameter", Name="/aws/reserved", Value="a"),
         "Mine": resource("SSM::Parameter", Name="/shop/own", Value="declared"),
     }
     typed = {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/shop/table"}
@@ -112,6 +113,7 @@ def test_after_start_may_create_the_values_itself(api):
     ]
 
 
-def test_the_report_names_a_secret_without_a_value(api):
+def test_the_report_names_the_values_that_were_not_created(api):
     notes = " ".join(api.finish()["notes"])
+    assert "rejected PutParameter for /aws/reserved" in notes
     assert "the secret Unset (parameter Key has no default" in notes and "Login" not in notes

@@ -275,7 +275,7 @@ import UserText
 
     /// Sentences about the incidents of the functions.
     public var warnings: [String] {
-        self.consumerWarnings
+        self.consumerWarnings + self.storedValues.rejections.sorted()
             + self.services.flatMap { service in
                 let copies = self.copies.filter { $0.service.name == service.name }
                 return FunctionNotices.describeIncidents(

@@ -18,6 +18,9 @@ import UserText
     /// The values that Atoll has created, by region and reference.
     private var created: [String: [String: StoredValue]] = [:]
 
+    /// A sentence for each rejected request. The run goes on, because the value may be unused.
+    private(set) var rejections: Set<String> = []
+
     init(_ services: [FunctionService], of application: RunningApplication, on loop: EventLoop) {
         self.services = services
         self.application = application
@@ -102,7 +105,7 @@ import UserText
             .flatMap { LocalhostURL($0)?.port }
     }
 
-    /// Returns false if nothing provides the store, or if the value exists already.
+    /// Returns false if nothing provides the store, or if the emulator rejects the request.
     @discardableResult private func send(
         _ action: String,
         _ body: JSONValue,
@@ -127,16 +130,23 @@ import UserText
             timeoutMilliseconds: 30_000,
             until: nil
         )[0].get()
-        if response?.status == 200 { return true }
-        let error = response?.json?.errorName
-        if error == "ResourceExistsException" || error == "ParameterAlreadyExists" { return false }
-        throw ClusterError(
-            "the service that provides \(service) in \(region) failed \(action) for "
-                + TextEscaper.escapeForTerminal(stored.name),
-            hint: response.map {
-                let text = String(decoding: $0.body, as: UTF8.self)
-                return "HTTP \($0.status): " + TextEscaper.escapeForTerminal(text, max: 500)
-            } ?? "It did not respond; see its log."
-        )
+        let name = TextEscaper.escapeForTerminal(stored.name)
+        guard let response else {
+            throw ClusterError(
+                "the service that provides \(service) in \(region) did not respond to \(action) "
+                    + "for \(name)",
+                hint: "See its log."
+            )
+        }
+        let error = response.json?.errorName ?? "HTTP \(response.status)"
+        if response.status != 200,
+            !["ResourceExistsException", "ParameterAlreadyExists"].contains(error)
+        {
+            self.rejections.insert(
+                "The service that provides \(service) rejected \(action) for \(name) with "
+                    + TextEscaper.escapeForTerminal(error, max: 200) + "; see its log."
+            )
+        }
+        return response.status == 200
     }
 }
