@@ -733,8 +733,8 @@ let lab = folder(
             [
                 "AWSProtocols", "AutoScalingService", "ClusterFiles", "CommandKit", "Compression",
                 "ControlAPI", "DataModel", "DynamoAPI", "EventLoop", "ExperimentMetrics", "HTTP",
-                "HTTPClient", "JSON", "OperatingSystem", "Primitives", "ServiceRouting", "Services",
-                "TableTemplates", "TemporaryClusters", "Topology", "UserText", "YAML",
+                "HTTPClient", "JSON", "Journeys", "OperatingSystem", "Primitives", "ServiceRouting",
+                "Services", "TableTemplates", "TemporaryClusters", "Topology", "UserText", "YAML",
             ],
             files: "Runtimes"
         ),

@@ -37,14 +37,18 @@ public struct JSONPath: Sendable {
         }
     }
 
-    /// Returns the string, number or Boolean at the path as text.
-    public func text(in document: JSONValue) -> String? {
-        let value = self.steps.reduce(Optional(document)) { value, step in
+    public func value(in document: JSONValue) -> JSONValue? {
+        self.steps.reduce(Optional(document)) { value, step in
             switch step {
             case .member(let name): value?[name]
             case .element(let index): value?.array?.dropFirst(index).first
             }
         }
+    }
+
+    /// Returns the string, number or Boolean at the path as text.
+    public func text(in document: JSONValue) -> String? {
+        let value = self.value(in: document)
         return value?.string ?? value?.numberText ?? value?.bool.map { "\($0)" }
     }
 }

@@ -1,6 +1,7 @@
 """Functions that queues, topics, buses and schedules invoke."""
 
 import json
+import time
 
 import boto3
 import pytest
@@ -16,19 +17,24 @@ CODE = FOLDER / "messages"
 MOTO = {"command": f"{PYTHON} -m moto.server -p $PORT", "provides": ["sqs", "sns", "events"]}
 ACCOUNT = f"{US}:123456789012"
 OPEN = "import os, urllib.request as r; r.urlopen(os.environ['ATOLL_API_US_EAST_1_URL'] + '/1'"
-GET, POST = (f'{PYTHON} -c "{OPEN}, {body})"' for body in ("None", "b''"))
-# A rule like the template's, which must not double its events.
+POST = f"""{PYTHON} -c "{OPEN}, b'')" """
+# A rule like the template's, which must not double its events, and a message that must be kept.
 OWN_RULE = f"""
 import boto3, os
 events = boto3.client("events", "{US}", endpoint_url=os.environ["ATOLL_AWS_US_EAST_1_URL"])
 events.put_rule(Name="own", EventPattern='{{"source": ["copied"]}}')
 events.put_targets(Rule="own", Targets=[{{"Id": "1", "Arn": "arn:aws:sqs:{ACCOUNT}:Copies"}}])
+sns = boto3.client("sns", "{US}", endpoint_url=os.environ["ATOLL_AWS_US_EAST_1_URL"])
+kind = {{"kind": {{"DataType": "String", "StringValue": "mail"}}}}
+sns.publish(TopicArn="arn:aws:sns:{ACCOUNT}:News", Message="hello", MessageAttributes=kind)
 """
 
 
 def notes(place, name):
     path = place / f"{name}.jsonl"
-    return [json.loads(line) for line in path.read_text().splitlines()] if path.exists() else []
+    text = path.read_text() if path.exists() else ""
+    # A function may still be writing the last line.
+    return [json.loads(line) for line in text.split("\n")[:-1]]
 
 
 def send_everything(url):
@@ -43,14 +49,15 @@ def send_everything(url):
         sqs.send_message(QueueUrl=jobs, MessageBody=body, MessageAttributes=kind)
     entries = [
         {"Id": str(number), "MessageBody": text, "MessageGroupId": "one"}
-        for number, text in enumerate(["1", "2 once", "3", "4"])
+        for number, text in enumerate(["1", "2 once", "3"])
     ]
     sqs.send_message_batch(QueueUrl=steps, Entries=entries)
-    for text, attributes in [("hello", kind), ("always", kind), ("unselected", {})]:
+    sns.publish(TopicArn=f"arn:aws:sns:{ACCOUNT}:Turns.fifo", Message="4", MessageGroupId="one")
+    for text, attributes in [("always", kind), ("unselected", {})]:
         sns.publish(
             TopicArn=f"arn:aws:sns:{ACCOUNT}:News", Message=text, MessageAttributes=attributes
         )
-    details = [("shop", 1, "fine"), ("shop", 1, "always"), ("shop", 2, "no"), ("copied", 1, "copy")]
+    details = [("shop", 1, "fine"), ("shop", 1, "always"), ("shop", 2, "no"), ("copied", 1, '"')]
     events.put_events(
         Entries=[
             {"Source": source, "DetailType": "order", "Detail": json.dumps({"size": n, "is": text})}
@@ -83,11 +90,12 @@ def test_each_source_delivers_as_on_aws(tmp_path):
     assert sorted(topic.Message for topic in topics) == ["always", "always", "hello"]
     events = [models.EventBridgeModel(**event) for event in notes(tmp_path, "React")]
     assert sorted(event.detail["is"] for event in events) == ["always"] * 3 + ["fine"]
+    assert notes(tmp_path, "Shaped") == [{"is": '"', "text": '1 "'}]
 
     counts = {
         row["function"]: [row[key] for key in ("processed", "filtered", "failed", "deadLetters")]
         for row in report["messages"]
-        if row["deliveries"]
+        if not row["source"].startswith("schedule")
     }
     assert counts == {
         "Work": [12, 1, 0, 1],
@@ -95,6 +103,7 @@ def test_each_source_delivers_as_on_aws(tmp_path):
         "Copied": [3, 0, 1, 0],
         "Notify": [1, 0, 0, 1],
         "React": [1, 0, 1, 0],
+        "Shaped": [1, 0, 0, 0],
     }
     assert {row["pending"] for row in report["messages"]} == {0}
     assert (report["verdict"], report["cause"]["kind"]) == ("broken", "failed-messages")
@@ -102,7 +111,8 @@ def test_each_source_delivers_as_on_aws(tmp_path):
     text = " ".join(report["notes"])
     for part in [
         "(dead letters: 2",
-        "React of api never ran for its schedule rate(1 day), which did not come due",
+        "React of api never ran for its schedule rate(1 day), which did not fire",
+        "the emulator cannot transform its input",
         "Unbuilt of api never ran for its topic News",
         "Broken of api never ran for its topic News",
         "under the key skip of api",
@@ -134,22 +144,61 @@ def test_the_messages_of_a_lost_region_are_stranded(tmp_path):
     assert report["cause"]["kind"] == "stranded-messages"
 
 
-def test_verify_waits_for_a_batch_window(tmp_path):
-    queue = f"arn:aws:sqs:{ACCOUNT}:orders"
-    event = {"Queue": queue, "BatchSize": 100, "MaximumBatchingWindowInSeconds": 300}
-    properties = {"Runtime": "python3.12", "Handler": "consumers.store", "CodeUri": str(CODE)}
-    properties |= {"Timeout": 60, "Events": {"Orders": {"Type": "SQS", "Properties": event}}}
+def slow_shop(place, regions, worker="store_on_retry"):
+    """A shop whose worker would wait five minutes for a batch, and an hour for a retry."""
+    queue = "arn:aws:sqs:${AWS::Region}:123456789012:orders"
+    event = {"Queue": {"Fn::Sub": queue}, "BatchSize": 100, "MaximumBatchingWindowInSeconds": 300}
     resources = {
         "orders": {"Type": "AWS::SQS::Queue", "Properties": {"VisibilityTimeout": 3600}},
-        "Store": {"Type": "AWS::Serverless::Function", "Properties": properties},
+        "Store": consumer(worker, {"Orders": {"Type": "SQS", "Properties": event}}),
     }
-    (tmp_path / "app.json").write_text(json.dumps({"Resources": resources}))
-    plan = shop(tmp_path, "store", [US])
+    (place / "app.json").write_text(json.dumps({"Resources": resources}))
+    plan = shop(place, worker, regions)
     env = plan["services"]["api"]["env"]
-    plan["services"]["worker"] = {"template": "app.json", "env": env, "regions": [US]}
-    plan |= {"after-start": POST, "verify": GET}
+    plan["services"]["worker"] = {"template": "app.json", "env": env, "regions": regions}
+    return plan | {"router": {"service": "api", "checks": "none"}}
+
+
+def consumer(handler, events):
+    code = {"Runtime": "python3.12", "Handler": f"consumers.{handler}", "CodeUri": str(CODE)}
+    properties = code | {"Timeout": 60, "Events": events}
+    return {"Type": "AWS::Serverless::Function", "Properties": properties}
+
+
+def test_verify_waits_for_windows_and_retries(tmp_path):
+    plan = slow_shop(tmp_path, [US]) | {"router": None, "after-start": POST}
+    # The message that verify itself sends must be finished too.
+    plan["verify"] = f'{PYTHON} -c "{OPEN})" && {POST}'
     _, report = rehearse(tmp_path, plan)
     assert report["verify"]["result"] == "held", report["reason"]
+    assert [(row["deliveries"], row["pending"]) for row in report["messages"]] == [(4, 0)]
+
+
+def test_trials_wait_for_windows_and_retries(tmp_path):
+    journey = [{"call": "POST /{n}"}, {"call": "GET /{n}", "recheck": True}]
+    customers = {"journey": [step | {"timeout": "60s"} for step in journey]}
+    plan = slow_shop(tmp_path, [US, EU]) | {"customers": customers}
+    status, report = rehearse(tmp_path, plan, "--all-orders", "--trial", "move-1")
+    assert status == 0, report["reason"]
+    assert sum(row["processed"] for row in report["messages"]) == len(notes(tmp_path, "accepted"))
+
+
+def test_schedules_still_fire_during_verify(tmp_path):
+    # The single times only save waiting for the next full minute.
+    times = [time.gmtime(time.time() + delay) for delay in range(4, 40, 3)]
+    texts = ["cron(* * * * ? *)", *(time.strftime("at(%Y-%m-%dT%H:%M:%S)", at) for at in times)]
+    events = {
+        f"Time{number}": {"Type": "ScheduleV2", "Properties": {"ScheduleExpression": text}}
+        for number, text in enumerate(texts)
+    }
+    template = {"Resources": {"Tick": consumer("consume", events)}}
+    (tmp_path / "app.json").write_text(json.dumps(template))
+    api = {"template": "app.json", "env": ENV | {"NOTES": str(tmp_path)}, "regions": [US]}
+    audit = "rm -f Tick.jsonl; until test -s Tick.jsonl; do sleep 0.1; done"
+    plan = {"services": {"api": api}, "verify": {"command": audit, "timeout": "150s"}}
+    _, report = rehearse(tmp_path, plan)
+    assert report["verify"]["result"] == "held", report["reason"]
+    assert models.EventBridgeModel(**notes(tmp_path, "Tick")[0]).source == "aws.events"
 
 
 @pytest.mark.parametrize(

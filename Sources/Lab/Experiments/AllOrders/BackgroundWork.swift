@@ -17,6 +17,9 @@ import Primitives
         var replicates = true
         /// The only region whose MRSC streams get their records; nil for all.
         var streamRegion: String?
+
+        /// Whether failed messages are retried: all data has arrived, or one copy works alone.
+        var retries: Bool { self.replicates || self.streamRegion != nil }
     }
 
     /// What happened while the services settled.
@@ -109,7 +112,7 @@ import Primitives
                 || !own.isEmpty && (!self.hasChangingIdleKeys || activeAt >= start)
             {
                 activeAt = loop.now
-            } else if permission.replicates, await self.retryMessages() {
+            } else if permission.retries, await self.retryMessages() {
                 activeAt = loop.now
             } else if loop.now >= activeAt + quiet {
                 observation.isQuiet = true
@@ -118,7 +121,7 @@ import Primitives
                 await loop.sleep(milliseconds: 10)
             }
         }
-        if !observation.isQuiet, permission.replicates, self.messages?.hasRetries == true {
+        if !observation.isQuiet, permission.retries, self.messages?.hasRetries == true {
             throw CheckStopped("functions had not finished their failed messages")
         }
         return observation
@@ -152,6 +155,9 @@ import Primitives
             if round > 0, changes.isEmpty, await !self.retryMessages() { break }
             observation.deliveries += changes
             _ = try await self.settle(Permission(replicates: false), quiet: quiet)
+        }
+        if self.messages?.hasRetries == true {
+            observation.deliveries += try await self.settle(Permission(), quiet: quiet).deliveries
         }
         return observation
     }

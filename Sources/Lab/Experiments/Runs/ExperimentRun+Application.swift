@@ -41,6 +41,7 @@ extension ExperimentRun {
             isInterrupted: { self.isInterrupted }
         )
         if !self.isInterrupted { try await deployment.subscribeToStreams() }
+        if !self.isInterrupted { await deployment.collectMessages() }
         if let line = self.plan.afterStart, !self.isInterrupted {
             self.progress.log("after-start: \(line)")
             try await deployment.storedValues.withdraw()

@@ -120,11 +120,7 @@ extension ExperimentRun {
             guard let problem = trigger.problem, self.events.undelivered == nil else { continue }
             self.events.warnings.append("After the TTL sweep, \(trigger.name) \(problem).")
         }
-        await self.drainMessages {
-            _ = await triggers.run(lostRegions: self.steps.lostRegions, log: { _ in }) {
-                !self.canAudit
-            }
-        }
+        await self.drainLateMessages(awaiting: triggers)
         try await self.awaitReplicatedDeletes()
     }
 

@@ -8,6 +8,17 @@ import Primitives
 extension ExperimentRun {
     private static let messageDrainTime: Nanoseconds = .seconds(300)
 
+    /// Waits for the messages that were sent after the measurement, as by a recheck or `verify`.
+    func drainLateMessages(awaiting triggers: TriggerDrain) async {
+        await self.drainMessages {
+            guard await triggers.isNeeded() else { return }
+            await self.awaitFinalReplication()
+            _ = await triggers.run(lostRegions: self.steps.lostRegions, log: { _ in }) {
+                !self.canAudit
+            }
+        }
+    }
+
     /// Lets consumers and triggers finish, each of which can cause work for the other.
     ///
     /// Failed messages are retried early, but only when nothing else can still change their result.
@@ -15,7 +26,11 @@ extension ExperimentRun {
         guard let delivery = self.deployment?.messages, !delivery.isEmpty, self.canAudit else {
             return
         }
-        self.progress.log("waiting for functions to finish their messages")
+        if self.events.measuredUntil == nil {
+            self.progress.log("waiting for functions to finish their messages")
+        }
+        delivery.pausesSchedules = true
+        defer { delivery.pausesSchedules = false }
         delivery.lostRegions = self.steps.lostRegions
         let deadline = self.loop.now + Self.messageDrainTime
         var backlog = "messages kept arriving"
@@ -26,11 +41,16 @@ extension ExperimentRun {
                 backlog = reason
                 break
             }
-            if progress == .idle, !delivery.hasRetries { return }
-            if progress == .worked { await drainTriggers() }
-            guard delivery.hasRetries else { continue }
-            await self.awaitFinalReplication()
-            await delivery.retryNow()
+            if progress == .worked {
+                await drainTriggers()
+            } else if !delivery.hasRetries || !self.canAudit {
+                return
+            } else if delivery.mayMeetLock {
+                await self.loop.sleep(milliseconds: 200)
+            } else {
+                await self.awaitFinalReplication()
+                await delivery.retryNow()
+            }
         }
         self.events.observation.messageBacklog = backlog
         self.events.undelivered = self.events.undelivered ?? backlog

@@ -47,10 +47,11 @@ extension ExperimentRun {
     ///
     /// The recheck calls every region at once, which no customer does. If those calls write, they
     /// conflict. They replicate before `verify` starts, so they cannot conflict with its writes.
-    func runRecheck() async -> HistoryInterval {
+    func runRecheck(awaiting triggers: TriggerDrain) async -> HistoryInterval {
         let start = self.loop.now
         await self.recheckJourneys()
         guard self.events.observation.missing != nil else { return HistoryInterval(start, start) }
+        await self.drainLateMessages(awaiting: triggers)
         if self.plan.verify != nil, self.canAudit { await self.awaitFinalReplication() }
         return HistoryInterval(start, self.loop.now)
     }

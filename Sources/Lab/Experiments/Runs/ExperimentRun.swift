@@ -150,8 +150,9 @@ import UserText
         self.trafficUsage = await self.cluster.fetchTrafficUsage()
         await self.collectResults()
         await self.sweepExpiredItems(awaiting: triggers)
-        let recheck = await self.runRecheck()
+        let recheck = await self.runRecheck(awaiting: triggers)
         if let verify = self.plan.verify { self.events.verify = await self.runVerify(verify) }
+        await self.drainLateMessages(awaiting: triggers)
         let stoppedAt = self.loop.now
         await self.stopApplication()
         await self.checkLossesDuringVerify(until: stoppedAt, ignoring: recheck)

@@ -127,6 +127,17 @@ import UserText
         for copy in self.copies { try? Files.remove(CopyPackager.archivesFolder(in: copy.folder)) }
     }
 
+    /// Leaves out the consumers that did not start, and keeps the others' messages from now on.
+    public func collectMessages() async {
+        for index in self.copies.indices {
+            let broken = IncidentLog(in: self.copies[index].folder).incidents.filter {
+                $0.kind == .initializationFailure
+            }.map(\.function)
+            self.copies[index].stack.leaveOutSources { broken.contains($0.function) }
+            await self.makeConnector(for: self.copies[index]).connectEarly()
+        }
+    }
+
     /// Connects topics and buses to their targets, and starts to deliver messages to functions.
     ///
     /// Call it after `after-start`, which may create queues, topics, subscriptions and rules.
@@ -143,10 +154,6 @@ import UserText
                     )
                 }
             }
-            let broken = IncidentLog(in: self.copies[index].folder).incidents.filter {
-                $0.kind == .initializationFailure
-            }.map(\.function)
-            self.copies[index].stack.leaveOutSources { broken.contains($0.function) }
             for (number, source) in self.copies[index].stack.messageSources.enumerated() {
                 do { try await connector.start(source, number: number, in: self.messages) } catch {
                     try self.leaveOut(source, ofCopy: index, because: error.reason)

@@ -57,7 +57,7 @@ enum FunctionNotices {
         .filter { $0.value.allSatisfy { $0.deliveries == 0 } }.map { subject, outcomes in
             TextEscaper.escapeForTerminal(subject, max: 400)
                 + (outcomes[0].isSchedule
-                    ? ", which did not come due during the run." : ", which delivered no message.")
+                    ? ", which did not fire during the run." : ", which delivered no message.")
         }.sorted()
     }
 

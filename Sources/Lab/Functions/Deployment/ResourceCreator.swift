@@ -121,7 +121,11 @@ import UserText
         case .sns:
             request.setHeader("Content-Type", "application/x-www-form-urlencoded")
             body = "Action=CreateTopic&Version=2010-03-31&Name=\(name)"
-            if isFIFO { body += "&Attributes.entry.1.key=FifoTopic&Attributes.entry.1.value=true" }
+            guard isFIFO else { break }
+            for (number, key) in [(1, "FifoTopic"), (2, "ContentBasedDeduplication")] {
+                body +=
+                    "&Attributes.entry.\(number).key=\(key)&Attributes.entry.\(number).value=true"
+            }
         case .s3:
             request.method = "PUT"
             request.target = "/" + name

@@ -18,7 +18,7 @@ import UserText
     /// The values that Atoll has created, by region and reference.
     private var created: [String: [String: StoredValue]] = [:]
 
-    /// A sentence for each rejected request. The run goes on, because the value may be unused.
+    /// A sentence for each rejected request; the run goes on, because the value may be unused.
     private(set) var rejections: Set<String> = []
 
     init(_ services: [FunctionService], of application: RunningApplication, on loop: EventLoop) {
@@ -114,12 +114,7 @@ import UserText
     ) async throws(ClusterError) -> Bool {
         guard let port = self.port(of: stored.store, in: region) else { return false }
         let service = stored.store.rawValue
-        var request = HTTPRequestBuilder(method: "POST", target: "/", host: "127.0.0.1:\(port)")
-        request.setHeader(
-            "Authorization",
-            "AWS4-HMAC-SHA256 Credential=local/20200101/\(region)/\(service)"
-                + "/aws4_request, SignedHeaders=host, Signature=0"
-        )
+        var request = ResourceCreator.makeRequest(to: service, in: region, port: port)
         request.setHeader(
             "X-Amz-Target",
             "\(stored.store == .ssm ? "AmazonSSM" : service).\(action)"

@@ -79,25 +79,29 @@ import Topology
                     payload =
                         MessageEvents.makeTopicEvent(payload, subscriptionID: self.subscriptionID)
                 }
-                self.waiting.append(Event(payload: payload, message: message, receivedAt: self.now))
+                self.enqueue(payload, message: message)
             }
             if messages.isEmpty { await self.invoker.pause() } else { self.dispatch() }
         }
     }
 
-    /// Fires a schedule until the drain begins; a region that is down misses its events.
-    func fireSchedule() async {
-        guard case .schedule(_, let expression, let input) = self.source.origin else { return }
+    private func enqueue(_ event: JSONValue, message: JSONValue?) {
+        let payload = self.source.transformer?.apply(to: event) ?? event
+        self.waiting.append(Event(payload: payload, message: message, receivedAt: self.now))
+    }
+
+    /// Fires a schedule; a region that is down misses its events, and a pause only delays them.
+    func fireSchedule(isPaused: () -> Bool) async {
+        guard case .schedule(_, let expression) = self.source.origin else { return }
         var second: Int { Int(LocalTimeFormat.now / 1_000_000_000) }
         let start = second
         var checked = start
-        while !self.invoker.isStopped, !self.invoker.isDraining {
-            let current = second
+        while !self.invoker.isStopped {
+            let current = isPaused() ? checked : second
             if current > checked, self.invoker.isUp, self.waiting.count < Self.eventsMax,
                 let due = expression.lastOccurrence(in: (checked + 1)...current, start: start)
             {
-                let payload = input ?? self.makeScheduledEvent(at: due)
-                self.waiting.append(Event(payload: payload, receivedAt: self.now))
+                self.enqueue(self.makeScheduledEvent(at: due), message: nil)
             }
             checked = max(checked, current)
             await self.invoker.pause()

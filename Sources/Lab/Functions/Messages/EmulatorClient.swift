@@ -87,7 +87,12 @@ import Topology
     }
 
     /// Makes the emulator send a route's messages to a queue; `name` must be unique.
-    func connect(_ route: MessageRoute, toQueue queue: String, as name: String)
+    func connect(
+        _ route: MessageRoute,
+        toQueue queue: String,
+        as name: String,
+        transformer: EventTransformer? = nil
+    )
         async throws(Failure)
     {
         let arn = try await EmulatedQueue(queue, in: self).arn
@@ -107,7 +112,8 @@ import Topology
             _ = try await self.send(Array(body.utf8), to: "sns", headers: headers)
         case .bus(let bus, let pattern, let members):
             let target = members.addingMembers([
-                "Id": "1", "Arn": .string(arn), "InputTransformer": self.wholeEvent,
+                "Id": "1", "Arn": .string(arn),
+                "InputTransformer": transformer?.json ?? self.wholeEvent,
             ])
             let (bus, name) = (JSONValue.string(bus), JSONValue.string(name))
             try await self.callEventBridge(

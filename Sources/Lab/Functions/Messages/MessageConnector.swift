@@ -37,7 +37,35 @@ import UserText
 
     func connect(_ feed: QueueFeed, number: Int) async throws(Failure) {
         try await self.client(of: feed.route.service)
-            .connect(feed.route, toQueue: feed.queue, as: "atoll-\(self.service.name)-to-\(number)")
+            .connect(
+                feed.route,
+                toQueue: feed.queue,
+                as: "atoll-\(self.service.name)-to-\(number)",
+                transformer: feed.transformer
+            )
+    }
+
+    /// Connects the routes that exist so far and that `after-start` cannot double.
+    func connectEarly() async {
+        for feed in self.stack.feeds where feed.route.service == .sns {
+            try? await self.connect(feed, number: 0)
+        }
+        for (number, source) in self.stack.messageSources.enumerated() {
+            guard case .route(let route) = source.origin else { continue }
+            _ = try? await self.openInbox(of: route, number: number)
+        }
+    }
+
+    /// Returns the queue in which a route's messages wait for a function; it may exist already.
+    private func openInbox(of route: MessageRoute, number: Int) async throws(Failure)
+        -> EmulatedQueue
+    {
+        // An emulator routes only into its own queues, whether or not it provides SQS.
+        let client = try self.client(of: route.service)
+        let name = "atoll-\(self.service.name)-\(number)"
+        try await client.callSQS("CreateQueue", ["QueueName": .string(name)])
+        try await client.connect(route, toQueue: name, as: name)
+        return try await EmulatedQueue(name, in: client)
     }
 
     func start(_ source: MessageSource, number: Int, in delivery: MessageDelivery)
@@ -55,13 +83,7 @@ import UserText
                 QueuePoller(queue, mapping: mapping, invoker: invoker),
                 deadLetterQueues: deadLetters.map { [$0] } ?? []
             )
-        case .route(let route):
-            // An emulator routes only into its own queues, whether or not it provides SQS.
-            let client = try self.client(of: route.service)
-            let name = "atoll-\(self.service.name)-\(number)"
-            try await client.callSQS("CreateQueue", ["QueueName": .string(name)])
-            inbox = try await EmulatedQueue(name, in: client)
-            try await client.connect(route, toQueue: name, as: name)
+        case .route(let route): inbox = try await self.openInbox(of: route, number: number)
         case .schedule: break
         }
         let invoker = self.makeInvoker(for: source, concurrency: nil)

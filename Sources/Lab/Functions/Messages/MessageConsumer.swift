@@ -35,6 +35,7 @@ import Primitives
 
     /// The pause before a consumer checks again for work that no event announces.
     static let pollMilliseconds: UInt64 = 50
+    private static let lockTimeMax: Nanoseconds = .seconds(60)
 
     let function: FunctionDefinition
     let loop: EventLoop
@@ -48,6 +49,8 @@ import Primitives
     /// Whether the run waits for the remaining messages, so that no batch waits for its window.
     var isDraining = false
     var isStopped = false
+    /// The time until which an invocation that was killed with its copy may still hold a lock.
+    private(set) var lockedUntil: Nanoseconds = 0
     private let port: UInt16
     private let isCopyRunning: @MainLoop () -> Bool
 
@@ -85,6 +88,7 @@ import Primitives
         let path = "\(FunctionHost.invocationPrefix)\(self.function.id)/invocations"
         let request = HTTPRequestBuilder(method: "POST", target: path, host: "localhost")
         let bytes = request.serialize(body: event.serialized())
+        let lockEnd = self.loop.now + min(self.function.timeout, Self.lockTimeMax)
         let response: (status: Int, isError: Bool, body: [UInt8])? = await withCheckedContinuation {
             continuation in
             let timeout = EmulatorClient.patientTimeout
@@ -95,6 +99,7 @@ import Primitives
                 )
             }
         }
+        if response == nil { self.lockedUntil = max(self.lockedUntil, lockEnd) }
         guard let response, response.status == 200, !self.isStopped else { return .unavailable }
         guard response.isError else { return .returned(response.body) }
         let error = (try? JSONValue(parsing: response.body)) ?? [:]

@@ -26,6 +26,8 @@ import UserText
     public private(set) var hasShortenedRetries = false
     /// The regions whose consumers cannot finish, and are not awaited.
     public var lostRegions: [String] = []
+    /// Whether schedules hold back their events, so that a wait can end.
+    public var pausesSchedules = false
     private let loop: EventLoop
     private var consumers: [any MessageConsumer] = []
     /// The queues that receive failed messages, each with the first consumer that sends there.
@@ -47,7 +49,7 @@ import UserText
 
     public func startSchedules() {
         for case let consumer as AsynchronousInvoker in self.consumers {
-            MainLoop.startTask { await consumer.fireSchedule() }
+            MainLoop.startTask { await consumer.fireSchedule { self.pausesSchedules } }
         }
     }
 
@@ -57,7 +59,7 @@ import UserText
 
     private var activity: Int { self.survivors.reduce(0) { $0 + $1.invoker.activity } }
 
-    /// Ends the schedules, and waits until only messages that await a retry remain.
+    /// Ends the batch windows, and waits until only messages that await a retry remain.
     public func awaitIdle(atMost limit: Nanoseconds, isInterrupted: () -> Bool) async -> Progress {
         for consumer in self.consumers { consumer.invoker.isDraining = true }
         let timeout = self.consumers.map(\.invoker.function.timeout).max() ?? 0
@@ -99,6 +101,13 @@ import UserText
     }
 
     public var hasRetries: Bool { self.survivors.contains { $0.hasRetries } }
+
+    /// Whether an early retry could meet a lock that would have expired before AWS's retry.
+    ///
+    /// Powertools, for example, keeps a message in progress until its invocation's timeout.
+    public var mayMeetLock: Bool {
+        self.consumers.contains { $0.invoker.lockedUntil > self.loop.now }
+    }
 
     /// Retries the failed messages at once, instead of after minutes.
     public func retryNow() async {

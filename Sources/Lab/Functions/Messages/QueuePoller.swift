@@ -163,9 +163,11 @@ import Primitives
         await self.source.delete(succeeded)
         self.invoker.outcome.processed += succeeded.count
         for message in succeeded { self.finalFailures[Self.id(of: message)] = nil }
+        // A throttled or killed invocation says nothing about the message.
+        let hasRun = if case .unavailable = result { false } else { true }
         var hopeless: [JSONValue] = []
         for message in batch where failed.contains(Self.id(of: message)) {
-            if self.recordFailure(of: message) {
+            if !hasRun || self.recordFailure(of: message) {
                 self.retries[Self.id(of: message)] = Retry(message: message, dueAt: dueAt)
             } else {
                 hopeless.append(message)

@@ -84,16 +84,16 @@ extension FunctionTemplateReader {
         case "AWS::SNS::Subscription":
             route = try self.readSubscription(to: resource["TopicArn"], properties)
         case "AWS::SNS::Topic":
-            route = .topic(try self.text(of: resource["TopicName"]) ?? resource.id, attributes: [:])
+            route = .topic(self.name(of: resource, kind: "Topic"), attributes: [:])
         case "AWS::Events::Rule" where resource["EventPattern"] != nil:
             route = try self.readRule(properties, key: "EventPattern", target: target)
         case "AWS::Events::Rule", "AWS::Scheduler::Schedule":
             guard let function = try self.findFunction(arn) else { return false }
-            return try self.addSchedule(properties, input: target["Input"], of: function)
+            return try self.addSchedule(properties, target: target, of: function)
         default: route = nil
         }
         guard let route else { return false }
-        return try self.addTarget(arn, of: route)
+        return try self.addTarget(target, arn: arn, of: route)
     }
 
     /// Reads the functions that only messages invoke, and leaves out those that cannot run.

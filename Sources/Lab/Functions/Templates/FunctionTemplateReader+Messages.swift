@@ -1,6 +1,7 @@
 import AutoScalingService
 import DynamoAPI
 import JSON
+import Journeys
 import Primitives
 import Services
 import TableTemplates
@@ -50,14 +51,15 @@ extension FunctionTemplateReader {
                 self.stack.feeds.append(QueueFeed(route: route, queue: name))
                 return self.addSource(.queue(name, QueueMapping()), of: function)
             }
-            guard try self.addTarget(queue["QueueArn"], of: route) else { return false }
+            guard try self.addTarget(queue, arn: queue["QueueArn"], of: route) else { return false }
             return try self.addQueue(queue["QueueArn"], function: function, queue)
         case "EventBridgeRule", "CloudWatchEvent":
             guard let route = try self.readRule(properties, key: "Pattern", target: properties)
             else { return false }
-            return self.addSource(.route(route), of: function)
+            let transformer = try self.readTransformer(of: properties)
+            return self.addSource(.route(route), of: function, transformer: transformer)
         case "Schedule", "ScheduleV2":
-            return try self.addSchedule(properties, input: properties["Input"], of: function)
+            return try self.addSchedule(properties, target: properties, of: function)
         default: return false
         }
     }
@@ -68,8 +70,14 @@ extension FunctionTemplateReader {
             && state != "DISABLED"
     }
 
-    private func addSource(_ origin: MessageSource.Origin, of function: String) -> Bool {
-        self.stack.messageSources.append(MessageSource(function: function, origin: origin))
+    private func addSource(
+        _ origin: MessageSource.Origin,
+        of function: String,
+        transformer: EventTransformer? = nil
+    ) -> Bool {
+        self.stack.messageSources.append(
+            MessageSource(function: function, origin: origin, transformer: transformer)
+        )
         return true
     }
 
@@ -135,30 +143,46 @@ extension FunctionTemplateReader {
         }
         var members: JSONValue = [:]
         members["SqsParameters"] = try self.json(of: target["SqsParameters"])
-        // Not every emulator applies Input and InputPath, and a transformer can express both.
-        if let input = try self.text(of: target["Input"]) {
-            members["InputTransformer"] = ["InputTemplate": .string(input)]
-        } else if let path = try self.text(of: target["InputPath"]), path != "$" {
-            members["InputTransformer"] = [
-                "InputPathsMap": ["part": .string(path)], "InputTemplate": "<part>",
-            ]
-        } else {
-            members["InputTransformer"] = try self.json(of: target["InputTransformer"])
-        }
         return .bus(bus, pattern: pattern, target: members)
     }
 
+    private func readTransformer(of target: YAMLNode) throws(ValueError) -> EventTransformer? {
+        if let input = try self.text(of: target["Input"]) {
+            return EventTransformer(template: input)
+        }
+        var settings = try self.json(of: target["InputTransformer"])
+        if let path = try self.text(of: target["InputPath"]), path != "$" {
+            settings = ["InputPathsMap": ["part": .string(path)], "InputTemplate": "<part>"]
+        }
+        guard let template = settings?["InputTemplate"]?.string else { return nil }
+        var transformer = EventTransformer(template: template)
+        for variable in settings?["InputPathsMap"]?.members ?? [] {
+            let text = variable.value.string ?? ""
+            guard let path = JSONPath(text) else {
+                throw self.makeError(at: target, "cannot use the path '\(text)'")
+            }
+            transformer.paths[variable.name] = path
+        }
+        return transformer
+    }
+
     /// Returns false if the ARN is that of neither a function nor a queue in the region.
-    func addTarget(_ arn: YAMLNode?, of route: MessageRoute) throws(ValueError) -> Bool {
+    func addTarget(_ target: YAMLNode, arn: YAMLNode?, of route: MessageRoute) throws(ValueError)
+        -> Bool
+    {
+        let transformer = try self.readTransformer(of: target)
         if let queue = try self.localName(of: arn, in: "sqs") {
-            self.stack.feeds.append(QueueFeed(route: route, queue: queue))
+            guard transformer?.worksAsText != false else {
+                throw self.makeError(at: target, "the emulator cannot transform its input")
+            }
+            self.stack.feeds.append(QueueFeed(route: route, queue: queue, transformer: transformer))
             return true
         }
         guard let function = try self.findFunction(arn) else { return false }
-        return self.addSource(.route(route), of: function)
+        return self.addSource(.route(route), of: function, transformer: transformer)
     }
 
-    func addSchedule(_ properties: YAMLNode, input: YAMLNode?, of function: String)
+    func addSchedule(_ properties: YAMLNode, target: YAMLNode, of function: String)
         throws(ValueError) -> Bool
     {
         guard let node = properties["Schedule"] ?? properties["ScheduleExpression"],
@@ -171,8 +195,8 @@ extension FunctionTemplateReader {
         guard zone == "UTC" || text.hasPrefix("rate"), properties["StartDate"] == nil,
             properties["EndDate"] == nil
         else { throw self.makeError(at: node, "it has a time zone, a start or an end") }
-        let event = try self.document(of: input)
-        return self.addSource(.schedule(text, expression, input: event), of: function)
+        let transformer = try self.readTransformer(of: target)
+        return self.addSource(.schedule(text, expression), of: function, transformer: transformer)
     }
 
     /// Reads a function's retries and failure queues, from its own properties and other resources.

@@ -23,6 +23,13 @@ extension FunctionTemplateReader {
         self.templates[self.current].define(name, as: value)
     }
 
+    /// Returns the name of a `Queue` or a `Topic`.
+    func name(of resource: Resource, kind: String) -> String {
+        let isFIFO = (try? self.text(of: resource["Fifo" + kind]))?.lowercased() == "true"
+        return (try? self.text(of: resource[kind + "Name"])) ?? resource.id
+            + (isFIFO ? ".fifo" : "")
+    }
+
     private func makeARN(_ service: String, _ resource: String) -> String {
         "arn:aws:\(service):\(self.region):\(EmulatedAccount.id):\(resource)"
     }
@@ -52,8 +59,7 @@ extension FunctionTemplateReader {
             self.define(id, as: arn)
             self.define(id + ".LayerVersionArn", as: arn)
         case "AWS::SQS::Queue":
-            let isFIFO = (try? self.text(of: resource["FifoQueue"]))?.lowercased() == "true"
-            let queue = name("QueueName") + (isFIFO && resource["QueueName"] == nil ? ".fifo" : "")
+            let queue = self.name(of: resource, kind: "Queue")
             let url =
                 addresses[self.addResource(.sqs, named: queue, resource)]
                 ?? "https://sqs.\(self.region).amazonaws.com/\(EmulatedAccount.id)/\(queue)"
@@ -63,7 +69,7 @@ extension FunctionTemplateReader {
             self.define(id + ".QueueName", as: queue)
             self.define(id + ".Arn", as: self.makeARN("sqs", queue))
         case "AWS::SNS::Topic":
-            let topic = name("TopicName")
+            let topic = self.name(of: resource, kind: "Topic")
             let arn =
                 addresses[self.addResource(.sns, named: topic, resource)]
                 ?? self.makeARN("sns", topic)

@@ -8,12 +8,12 @@ struct MessageSource: Sendable {
     enum Origin: Sendable {
         case queue(String, QueueMapping)
         case route(MessageRoute)
-        /// `input` replaces the scheduled event.
-        case schedule(String, ScheduleExpression, input: JSONValue?)
+        case schedule(String, ScheduleExpression)
     }
 
     var function: String
     var origin: Origin
+    var transformer: EventTransformer?
     /// The handling of failures, unless the origin is a queue.
     var retries = AsynchronousRetries()
 
@@ -22,7 +22,7 @@ struct MessageSource: Sendable {
         switch self.origin {
         case .queue(let name, _): "queue \(name)"
         case .route(let route): route.name
-        case .schedule(let text, _, _): "schedule \(text)"
+        case .schedule(let text, _): "schedule \(text)"
         }
     }
 
@@ -56,7 +56,7 @@ struct QueueMapping: Sendable {
 enum MessageRoute: Sendable {
     /// `attributes` are those of the `Subscribe` request.
     case topic(String, attributes: [String: String])
-    /// `target` has the members of a `PutTargets` entry, except its ID and its ARN.
+    /// `target` has the members of a `PutTargets` entry, except its ID, its ARN and its input.
     case bus(String, pattern: JSONValue, target: JSONValue)
 
     var name: String {
@@ -73,6 +73,7 @@ enum MessageRoute: Sendable {
 struct QueueFeed: Sendable {
     var route: MessageRoute
     var queue: String
+    var transformer: EventTransformer?
 }
 
 /// The settings with which Lambda handles a failed asynchronous invocation.

@@ -36,6 +36,12 @@ def store(event, context):
         boto3.client("dynamodb").put_item(TableName="shop", Item={"pk": {"S": record["body"]}})
 
 
+def store_on_retry(event, context):
+    if any(record["attributes"]["ApproximateReceiveCount"] == "1" for record in event["Records"]):
+        raise ValueError("not yet")
+    store(event, context)
+
+
 def hang(event, context):
     time.sleep(900)
 

@@ -17,6 +17,11 @@ Resources:
     Properties: {VisibilityTimeout: 3600}
   News:
     Type: AWS::SNS::Topic
+  Turns: {Type: AWS::SNS::Topic, Properties: {FifoTopic: true, ContentBasedDeduplication: true}}
+  Turn:
+    Type: AWS::SNS::Subscription
+    Properties:
+      {TopicArn: !Ref Turns, Protocol: sqs, Endpoint: !GetAtt Steps.Arn, RawMessageDelivery: true}
   Copy:
     Type: AWS::SNS::Subscription
     Properties:
@@ -25,7 +30,9 @@ Resources:
     Type: AWS::Events::Rule
     Properties:
       EventPattern: {source: [copied]}
-      Targets: [{Id: copies, Arn: !GetAtt Copies.Arn}]
+      Targets:
+        - {Id: copies, Arn: !GetAtt Copies.Arn}
+        - {Id: text, Arn: !GetAtt Jobs.Arn, InputPath: $.detail.is}
   Work:
     Type: AWS::Serverless::Function
     Properties:
@@ -65,6 +72,17 @@ Resources:
       Events:
         Bus: {Type: EventBridgeRule, Properties: {Pattern: {source: [shop], detail: {size: [1]}}}}
         Never: {Type: Schedule, Properties: {Schedule: rate(1 day)}}
+  Shaped:
+    Type: AWS::Serverless::Function
+    Properties:
+      Events:
+        Bus:
+          Type: EventBridgeRule
+          Properties:
+            Pattern: {source: [copied]}
+            InputTransformer:
+              InputPathsMap: {is: $.detail.is, size: $.detail.size}
+              InputTemplate: '{"is": <is>, "text": "<size> <is>"}'
   Unbuilt:
     Type: AWS::Serverless::Function
     Properties:
