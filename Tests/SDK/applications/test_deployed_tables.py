@@ -10,7 +10,7 @@ from command_line.test_init import atoll
 from applications.test_function_host import ADDRESSES, ENV, Deployment, deployed
 from applications.test_functions import arn, resource
 from applications.test_lost_write_export import EU, US
-from applications.test_services import PYTHON, holding
+from applications.test_services import PYTHON, holding, rehearse
 
 REGION = {"Ref": "AWS::Region"}
 # Stores the path, and returns the table's name and regions.
@@ -29,6 +29,22 @@ def handler(event, context):
     boto3.client("events").describe_event_bus(Name=os.environ["BUS"])
     boto3.client("secretsmanager").list_secrets()
     return {"statusCode": 200, "body": "true"}
+"""
+# Logs each write in a second table. Its keys hide a region's items from the others.
+LOGGED = """
+import os, boto3
+db = boto3.client("dynamodb")
+def handler(event, context):
+    key = {"id": {"S": os.environ["AWS_REGION"] + event["path"]}}
+    for name in ("LOG", "CART") if event["httpMethod"] == "PUT" else ():
+        db.put_item(TableName=os.environ[name], Item=key)
+    found = db.get_item(TableName=os.environ["CART"], Key=key, ConsistentRead=True)
+    return {"statusCode": 200 if "Item" in found else 404}
+"""
+WARM = """
+import sys, urllib.request as web
+for url in sys.argv[1:]:
+    web.urlopen(web.Request(url + "/warm", method="PUT"))
 """
 ROUTE = {"Type": "Api", "Properties": {"Path": "/{key}", "Method": "any"}}
 
@@ -98,6 +114,32 @@ def test_functions_get_the_tables_that_their_stacks_create(tmp_path):
         for region in (US, EU):
             assert api.value("/a", region=region, service="local") == [f"local-{region}", False]
         assert "--parameter Cart=Cart" in " ".join(api.finish()["notes"])
+
+
+@pytest.mark.parametrize("name", ["cart-${AWS::Region}", "cart"])
+def test_different_tables_are_the_cause_only_if_they_hold_the_missing_data(tmp_path, name):
+    api = function(LOGGED, CART={"Ref": "Cart"}, LOG={"Ref": "Log"})
+    resources = {"Cart": table(name), "Log": table("log-${AWS::Region}"), "Api": api}
+    write(tmp_path / "app.json", {"Resources": resources})
+    step = {"timeout": "30s"}
+    journey = [step | {"call": "PUT /{n}"}, step | {"call": "GET /{n}", "recheck": True}]
+    plan = {
+        "tables": None,
+        "services": {"api": {"template": "app.json", "env": ENV}},
+        "after-start": f"{PYTHON} warm.py $ATOLL_API_US_EAST_1_URL $ATOLL_API_EU_WEST_1_URL",
+        "router": {"service": "api", "policy": "latency", "checks": "none"},
+        "customers": {"rate": "4/s", "journey": journey},
+        "expect": ["missing = 0"],
+    }
+    (tmp_path / "warm.py").write_text(WARM)
+    status, report = rehearse(tmp_path, plan, "--scenario", "no-fault")
+    kind, tables = (
+        report["cause"]["kind"],
+        re.findall(r"uses ([\w-]+)", report["cause"]["sentence"]),
+    )
+    separate = ("separate-tables", [f"cart-{EU}", f"cart-{US}"])
+    assert status == 1
+    assert (kind, sorted(tables)) == (("missing-journeys", []) if name == "cart" else separate)
 
 
 IN_EU = {"Conditions": {"Here": {"Fn::Equals": [REGION, EU]}}}

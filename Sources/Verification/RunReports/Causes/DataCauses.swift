@@ -11,13 +11,17 @@ struct DataCauses {
 
     /// Returns an observation that can leave wrong data behind, if there is one.
     func explainAudit() -> FailureCause? {
-        if let calls = self.run.observed.unwrittenCalls.first {
-            return self.explainUnwrittenCalls(calls)
+        let unwritten = self.run.observed.unwrittenCalls.first.map(self.explainUnwrittenCalls)
+        // Beside a table that the regions share, each may have a further one on purpose.
+        let used = (self.run.observed.tablesByRegion ?? [:]).values.joined()
+        if let unwritten, unwritten.kind != .separateTables || Set(used).count == used.count {
+            return unwritten
         }
         let requests = self.run.traffic(self.run.observed.requests)
         return requests.compactMap(self.explainStuckRequest).first
             ?? requests.compactMap(\.missingTable).first
             ?? LossCauses(run: self.run).explain(includingVanished: true) ?? self.repeatedWrites
+            ?? unwritten
     }
 
     func explainMissingJourneys() -> FailureCause? {
@@ -39,14 +43,20 @@ struct DataCauses {
             ?? Self.describeUnwrittenCalls(calls)
     }
 
-    /// Finds a table that the missing journey wrote, and that a region which lacks it never used.
+    /// Finds that a region which lacks the missing journey used none of the tables with its data.
+    ///
+    /// Those are the tables that it wrote and read back, or else all that it wrote.
     private func explainSeparateTables(
         _ recheck: RunReport.Journeys.Recheck,
         missingIn regions: [String]
     ) -> FailureCause? {
         let requests = (recheck.example?.calls ?? []).flatMap { $0.requests ?? [] }
-        return requests.filter { !$0.isRead }.flatMap { write in
-            regions.compactMap { self.explainSeparateTables(write.table, unusedIn: $0) }
+        let written = Set(requests.filter { !$0.isRead }.map(\.table))
+        let read = written.intersection(requests.filter(\.isRead).map(\.table))
+        let tables = (read.isEmpty ? written : read).sorted()
+        return regions.compactMap { region in
+            let causes = tables.compactMap { self.explainSeparateTables($0, unusedIn: region) }
+            return causes.count == tables.count ? causes.first : nil
         }.first
     }
 
