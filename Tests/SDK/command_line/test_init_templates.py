@@ -79,7 +79,7 @@ def test_the_check_accepts_the_draft_of_a_complete_project(tmp_path, generate, s
 
 
 def test_a_cdk_program_is_no_server(tmp_path):
-    write(tmp_path / "cdk.json", {"app": "uv run ./main.py"})
+    (tmp_path / "cdk.json").write_text('{"//": "one", "//": "two", "app": "uv run ./main.py"}')
     (tmp_path / "main.py").write_text("import aws_cdk\n")
     printed = atoll(tmp_path, "init").stdout
     assert "cdk synth" in printed and "No server was found" in printed

@@ -258,8 +258,7 @@ struct ProjectSurvey {
         let hasScript = package?["scripts"]?["start"] != nil
         if !hasScript, let python { return self.services = [python] }
         // The program that cdk.json names writes templates, and serves nothing.
-        let stackProgram = (try? TextFile.readJSON("cdk.json", limit: Self.limit))?["app"]?.string
-        let stackFiles = (stackProgram ?? "").split(separator: " ").map {
+        let stackFiles = TemplateOutline.readCDKCommand(at: "cdk.json").split(separator: " ").map {
             String($0.dropFirst($0.hasPrefix("./") ? 2 : 0))
         }
         let guess =

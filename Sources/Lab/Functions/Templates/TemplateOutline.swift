@@ -46,6 +46,11 @@ public enum TemplateOutline {
         return values
     }
 
+    /// Returns the `app` of a `cdk.json`, which may repeat the key `//` for comments; or else "".
+    public static func readCDKCommand(at path: String) -> String {
+        (try? StackTemplate.parseDocument(at: path))?["app"]?.text ?? ""
+    }
+
     /// Lists the HTTP routes that Atoll can serve.
     public static func readRoutes(from path: String, region: String, parameters: [String: String])
         throws(InputError) -> [Route]
