@@ -50,11 +50,14 @@ struct CloudFormationStack {
 
     private static let foldersMax = 100
 
-    /// Returns the stacks of a `cdk.out` folder, or the one stack of a file or of `.serverless`.
+    /// Returns the stacks of a file, a `cdk.out` folder, or a folder of Serverless packages.
     static func findStacks(at path: String) throws(InputError) -> [CloudFormationStack] {
         guard Files.isDirectory(path) else { return [self.resolve(file: path)] }
-        let packaged = path + (path.hasSuffix("/") ? "" : "/") + ServerlessPackage.templateName
+        let prefix = path.hasSuffix("/") ? path : path + "/"
+        let packaged = prefix + ServerlessPackage.templateName
         if Files.exists(packaged) { return [self.resolve(file: packaged)] }
+        let packages = ServerlessPackage.findStacks(below: prefix)
+        if !packages.isEmpty, !Files.exists(prefix + "manifest.json") { return packages }
         var (stacks, folders, visited) = ([CloudFormationStack](), [path], 0)
         while visited < folders.count {
             let folder = folders[visited]

@@ -31,9 +31,16 @@ extension TableFileReader {
         let written = root["resources"].map { self.functions.expandKnownVariables(in: $0) }
         let resources = self.expandDefinition(written, "resources")
         let generated = root.makeMapping(entries: translator.resources)
+        // A part may repeat CloudFormation's type of a resource that here has that of SAM.
+        let types = translator.resources.map { entry in
+            var entry = entry
+            entry.value = entry.value.makeMapping(members: ["Type": entry.value["Type"]])
+            return entry
+        }
         let parts =
             [root.makeMapping(members: ["Resources": generated])]
             + (resources.map { $0.elements.isEmpty ? [$0] : $0.elements } ?? [])
+            + [root.makeMapping(members: ["Resources": root.makeMapping(entries: types)])]
         let merged = self.mergeServerlessParts(root.makeSequence(parts))
         // An entry without a type changes a resource that only the framework generates.
         let entries = merged["Resources"]?.entries ?? []
@@ -62,11 +69,56 @@ struct ServerlessPackage {
     init?(template path: String) {
         let state = Files.parentDirectory(of: path) + "/serverless-state.json"
         guard path.split(separator: "/").last == Self.templateName[...],
-            let service = try? StackTemplate.parseDocument(at: state)["service"],
+            let root = try? StackTemplate.parseDocument(at: state), let service = root["service"],
             let name = service["service"]?.text, let provider = service["provider"]
         else { return nil }
-        self.stackName =
-            provider["stackName"]?.text ?? "\(name)-\(provider["stage"]?.text ?? "dev")"
+        // Only this folder, `PREFIX/SERVICE/STAGE/TIME`, reflects the option `--stage`.
+        let folder = root["package"]?["artifactDirectoryName"]?.text?.split(separator: "/")
+        let stage = folder?.dropLast().last.map(String.init) ?? provider["stage"]?.text ?? "dev"
+        self.stackName = provider["stackName"]?.text ?? "\(name)-\(stage)"
         self.region = provider["region"]?.text
+    }
+
+    /// Returns the stacks of the packages in a folder's subfolders, each in its own region.
+    static func findStacks(below folder: String) -> [CloudFormationStack] {
+        Files.entryNames(in: folder).compactMap { name in
+            let path = folder + name + "/" + Self.templateName
+            guard Files.exists(path), let package = ServerlessPackage(template: path) else {
+                return nil
+            }
+            return CloudFormationStack(
+                path: path,
+                name: package.stackName,
+                region: package.region,
+                confinesTables: true
+            )
+        }
+    }
+
+    /// Returns the omission for a package that runs in another region than its own.
+    ///
+    /// - Throws: if a table's name or a variable has the package's region, because the other
+    ///   region's own package would probably have another value.
+    static func describeReuse(of root: YAMLNode, at path: String, in region: String)
+        throws(InputError) -> [String]
+    {
+        guard let own = ServerlessPackage(template: path)?.region, own != region else { return [] }
+        for resource in root["Resources"]?.entries ?? [] {
+            let settings = ["TableName", "Environment"].compactMap {
+                resource.value["Properties"]?[$0]
+            }
+            guard
+                let node = settings.first(where: { $0.scalars.contains { $0.contains(own) } })
+            else { continue }
+            let message = "\(resource.key) names \(own), so this package cannot run in \(region)"
+            throw InputError(
+                path,
+                at: node.position,
+                TextEscaper.escapeForTerminal(message, max: 1_000),
+                hint: "For each region, run \"serverless package --region REGION --package "
+                    + "packages/REGION\", and use template: packages"
+            )
+        }
+        return ["a package for \(region) (it runs the one for \(own))"]
     }
 }

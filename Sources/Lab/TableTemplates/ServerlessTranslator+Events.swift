@@ -96,7 +96,7 @@ extension ServerlessTranslator {
             throw EvaluationError(node, "the \(kind) event needs an arn")
         }
         let names = names.merging(Self.batchSettings) { $1 }
-        let known = names.keys + ["functionResponseType", "filterPatterns"]
+        let known = names.keys + ["functionResponseType", "filterPatterns", "maximumConcurrency"]
         self.omitKeys(of: node, except: known, as: kind + ".")
         var filters: [YAMLNode] = []
         for pattern in try self.require(node["filterPatterns"])?.elements ?? [] {
@@ -105,6 +105,9 @@ extension ServerlessTranslator {
         let others = node.makeMapping(members: [
             "BatchSize": node["batchSize"] == nil ? node.makeScalar("10") : nil,
             "FunctionResponseTypes": node["functionResponseType"].map { node.makeSequence([$0]) },
+            "ScalingConfig": node["maximumConcurrency"].map {
+                node.makeMapping(members: ["MaximumConcurrency": $0])
+            },
             "FilterCriteria": filters.isEmpty
                 ? nil : node.makeMapping(members: ["Filters": node.makeSequence(filters)]),
         ])
@@ -149,11 +152,9 @@ extension ServerlessTranslator {
 
     private mutating func translateRule(_ written: YAMLNode) throws(EvaluationError) -> [Event] {
         let node = try self.requireMapping(written, "the eventBridge event") ?? written
-        let known = [
-            "eventBus", "pattern", "schedule", "input", "inputPath", "enabled", "name",
-            "description",
-        ]
-        self.omitKeys(of: node, except: known, as: "eventBridge.")
+        let known = ["eventBus", "pattern", "schedule", "input", "enabled", "name", "description"]
+        let ruleKeys = node["schedule"] == nil ? ["inputPath", "inputTransformer"] : []
+        self.omitKeys(of: node, except: known + ruleKeys, as: "eventBridge.")
         guard node["pattern"] ?? node["schedule"] != nil else {
             throw EvaluationError(node, "the eventBridge event needs a pattern or a schedule")
         }
@@ -165,8 +166,14 @@ extension ServerlessTranslator {
             )
         }
         let target = try self.translateTarget(node).entries
+        let transformer = try self.requireMapping(node["inputTransformer"], "inputTransformer")
         let rule = node.makeMapping(members: [
             "EventBusName": node["eventBus"], "Pattern": node["pattern"],
+            "InputPath": node["inputPath"],
+            "InputTransformer": transformer?.makeMapping(members: [
+                "InputPathsMap": transformer?["inputPathsMap"],
+                "InputTemplate": transformer?["inputTemplate"],
+            ]),
         ])
         let schedule = node.makeMapping(members: ["Schedule": node["schedule"]])
         let events: [Event] = [
@@ -177,7 +184,7 @@ extension ServerlessTranslator {
     }
 
     private mutating func translateSchedule(_ node: YAMLNode) throws(EvaluationError) -> [Event] {
-        let known = ["rate", "input", "inputPath", "enabled", "name", "description", "method"]
+        let known = ["rate", "input", "enabled", "name", "description", "method"]
         self.omitKeys(of: node, except: known, as: "schedule.")
         guard let rate = node["rate"] else {
             throw EvaluationError(node, "the schedule event needs a rate, such as rate(1 minute)")
@@ -191,12 +198,11 @@ extension ServerlessTranslator {
 
     /// Translates the settings that rules and schedules share.
     private mutating func translateTarget(_ node: YAMLNode) throws(EvaluationError) -> YAMLNode {
-        let isEnabled = try self.require(node["enabled"])?.text != "false"
+        let isEnabled = try self.readFlag(node["enabled"]) != false
         var input = node.nonEmptyMember("input")
         if let value = input, value.text == nil { input = try self.makeJSONText(value) }
         return node.makeMapping(members: [
-            "Input": input, "InputPath": node["inputPath"],
-            "State": isEnabled ? nil : node.makeScalar("DISABLED"),
+            "Input": input, "State": isEnabled ? nil : node.makeScalar("DISABLED"),
         ])
     }
 
@@ -212,7 +218,8 @@ extension ServerlessTranslator {
         guard let node = try self.require(written) else { return .null }
         switch node.content {
         case .scalar(let text):
-            let literal = node.isQuoted ? nil : try? JSONValue(parsing: Array(text.utf8))
+            let literal =
+                node.isQuoted ? nil : try? JSONValue(parsing: Array(text.lowercased().utf8))
             guard let literal, literal.numberText != nil || literal.bool != nil else {
                 return .string(text)
             }

@@ -28,7 +28,7 @@ extension ServerlessTranslator {
     private mutating func translateAuthorization(of route: YAMLNode, api: String)
         throws(EvaluationError) -> YAMLNode
     {
-        let isPrivate = try self.require(route["private"])
+        let isPrivate = try self.readFlag(route["private"]).map { route.makeScalar("\($0)") }
         guard let node = route.nonEmptyMember("authorizer") else {
             return route.makeMapping(members: ["ApiKeyRequired": isPrivate])
         }
@@ -84,7 +84,7 @@ extension ServerlessTranslator {
             as: "provider.apiGateway."
         )
         self.apis[Self.restAPI, default: []] += []
-        let isAsync = try self.require(node["async"])?.text == "true"
+        let isAsync = try self.readFlag(node["async"]) == true
         let given = try self.require(node["integration"])?.text ?? (isAsync ? "AWS" : "AWS_PROXY")
         let type = given.uppercased().split(whereSeparator: "-_".contains)
             .map { $0 == "LAMBDA" ? "AWS" : $0 }.joined(separator: "_")
@@ -127,7 +127,7 @@ extension ServerlessTranslator {
     }
 
     mutating func translateURL(_ node: YAMLNode?) throws(EvaluationError) -> YAMLNode? {
-        guard let url = try self.require(node), url.text != "false" else { return nil }
+        guard let url = try self.require(node), try self.readFlag(url) != false else { return nil }
         self.omitKeys(of: url, except: ["authorizer"], as: "url.")
         let type = url.nonEmptyMember("authorizer") == nil ? "NONE" : "AWS_IAM"
         return url.makeMapping(members: ["AuthType": url.makeScalar(type)])

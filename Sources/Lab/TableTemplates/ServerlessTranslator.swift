@@ -29,6 +29,7 @@ struct ServerlessTranslator {
     private static let functionKeys = [
         "name", "description", "handler", "image", "runtime", "timeout", "memorySize", "layers",
         "environment", "reservedConcurrency", "package", "condition", "events", "url", "httpApi",
+        "maximumRetryAttempts", "maximumEventAge", "destinations",
     ]
 
     init(root: YAMLNode, evaluator: TemplateEvaluator) {
@@ -88,6 +89,7 @@ struct ServerlessTranslator {
         }
         let events = try self.translateEvents(of: function)
         let url = try self.translateURL(function["url"])
+        let retries = try self.translateRetries(of: function)
         let properties = key.makeMapping(members: [
             "FunctionName": function["name"]
                 ?? key.makeScalar("${self:service}-${sls:stage}-\(entry.key)"),
@@ -103,6 +105,7 @@ struct ServerlessTranslator {
                 "Variables": key.makeMapping(entries: variables)
             ]),
             "Events": key.makeMapping(entries: events), "FunctionUrlConfig": url,
+            "EventInvokeConfig": retries,
         ])
         let id = Self.makeLogicalID(entry.key) + "LambdaFunction"
         guard !self.resourceIDs.contains(id) else {
@@ -110,6 +113,25 @@ struct ServerlessTranslator {
         }
         let type = "AWS::Serverless::Function"
         self.addResource(id, type: type, properties: properties, condition: function["condition"])
+    }
+
+    /// Translates the settings for asynchronous invocations.
+    private mutating func translateRetries(of function: YAMLNode) throws(EvaluationError)
+        -> YAMLNode
+    {
+        let destinations = try self.requireMapping(function["destinations"], "destinations")
+        func destination(_ key: String) -> YAMLNode? {
+            destinations?.nonEmptyMember(key).map {
+                $0.makeMapping(members: ["Destination": $0["arn"] ?? $0])
+            }
+        }
+        return function.makeMapping(members: [
+            "MaximumRetryAttempts": function["maximumRetryAttempts"],
+            "MaximumEventAgeInSeconds": function["maximumEventAge"],
+            "DestinationConfig": destinations?.makeMapping(members: [
+                "OnFailure": destination("onFailure"), "OnSuccess": destination("onSuccess"),
+            ]),
+        ])
     }
 
     // MARK: Helpers
@@ -155,6 +177,11 @@ struct ServerlessTranslator {
     mutating func require(_ node: YAMLNode?) throws(EvaluationError) -> YAMLNode? {
         guard let node, node.text != nil else { return node }
         return try self.evaluator.evaluateNode(node)
+    }
+
+    /// Returns nil if a setting is missing or is no Boolean.
+    mutating func readFlag(_ node: YAMLNode?) throws(EvaluationError) -> Bool? {
+        try self.require(node)?.text.flatMap { Bool($0.lowercased()) }
     }
 
     mutating func requireMapping(_ node: YAMLNode?, _ name: String) throws(EvaluationError)

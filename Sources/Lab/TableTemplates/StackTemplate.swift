@@ -63,9 +63,9 @@ public struct StackTemplate {
             root = try plan.translate(path: stack.path)
             (self.omissions, self.otherRegions) = (plan.omissions, plan.otherRegions)
             reader.functions.unknownValues = plan.unknownValues
-        } else if let packaged = ServerlessPackage(template: stack.path)?.region, packaged != region
-        {
-            self.omissions = ["a package for \(region) (it runs the one for \(packaged))"]
+        } else {
+            self.omissions =
+                try ServerlessPackage.describeReuse(of: root, at: stack.path, in: region)
         }
         self.root = root
         let declared = reader.registerTemplate(self.root, stack)

@@ -11,6 +11,7 @@ from applications.test_deployed_tables import STORE, check, table, write
 from applications.test_function_host import ENV, deployed
 from applications.test_functions import resource
 from applications.test_lost_write_export import EU, US
+from applications.test_messages import MOTO, notes
 
 CODE = """
 import json, os, boto3
@@ -64,11 +65,58 @@ functions:
             filterPatterns: [{dynamodb: {Keys: {id: {S: [{prefix: /put/b}]}}}}]
 resources:
   - ${file(tables.json)}
+  - Resources:
+      ApiGatewayRestApi: {Type: AWS::ApiGateway::RestApi, Properties: {Name: shop}}
+      NoteLambdaFunction: {Type: AWS::Lambda::Function, DependsOn: Local}
   - extensions: {EchoDashallLambdaFunction: {Properties: {MemorySize: 256}}}
 """
 MORE = """
 store: {handler: store.handler, events: [http: "GET put/{id}"]}
 notes: {handler: shop.notes, url: true}
+"""
+CONSUMERS = """
+service: post
+provider: {name: aws, runtime: python3.12, timeout: 60, environment: {QUEUE: !Ref Jobs}}
+custom: {jobs: !GetAtt Jobs.Arn}
+functions:
+  send: {handler: post.send, events: [httpApi: "*"]}
+  take:
+    handler: post.take
+    events:
+      - sqs: {arn: "${self:custom.jobs}", batchSize: 1, filterPatterns: [body: {n: [2, "3"]}]}
+      - sns: news
+      - eventBridge: {eventBus: shop, pattern: {source: [shop]}, input: {from: bus}}
+      - eventBridge:
+          eventBus: shop
+          pattern: {source: [shop]}
+          inputTransformer: {inputPathsMap: {s: $.source}, inputTemplate: '{"from": "<s>"}'}
+      - sqs: !GetAtt Failed.Arn
+      - schedule: rate(1 day)
+      - schedule: {rate: [rate(2 days)], enabled: False}
+  fail:
+    handler: post.fail
+    maximumRetryAttempts: 0
+    destinations: {onFailure: {type: sqs, arn: !GetAtt Failed.Arn}}
+    events: [sns: news]
+resources: {Resources: {Jobs: {Type: AWS::SQS::Queue}, Failed: {Type: AWS::SQS::Queue}}}
+"""
+POST = """
+import json, os, boto3
+def send(event, context):
+    for n in (1, 2, 3):
+        body = json.dumps({"n": n})
+        boto3.client("sqs").send_message(QueueUrl=os.environ["QUEUE"], MessageBody=body)
+    sns = boto3.client("sns")
+    sns.publish(TopicArn=sns.list_topics()["Topics"][0]["TopicArn"], Message="topic")
+    entry = {"Source": "shop", "DetailType": "order", "Detail": "{}", "EventBusName": "shop"}
+    return boto3.client("events").put_events(Entries=[entry])["FailedEntryCount"]
+def fail(event, context):
+    raise ValueError()
+def take(event, context):
+    record = event.get("Records", [{}])[0]
+    text = record.get("body") or record.get("Sns", {}).get("Message") or event["from"]
+    with open(os.environ["NOTES"] + "/take.jsonl", "a") as file:
+        file.write(json.dumps(text) + "\\n")
 """
 LINK, PROGRAM = 0o120777, 0o100755
 
@@ -84,18 +132,18 @@ def write_archive(path, members, method=zipfile.ZIP_DEFLATED):
             archive.writestr(entry, text, method)
 
 
-def write_package(place, members):
+def write_package(folder, members, region=US, name="${AWS::StackName}-cart"):
     code = {"S3Bucket": {"Ref": "Bucket"}, "S3Key": "serverless/shop/dev/17/shop.zip"}
     settings = {"Runtime": "python3.12", "Handler": "app.handler", "Timeout": 30}
     resources = {
-        "Cart": table("${AWS::StackName}-cart"),
+        "Cart": table(name),
         "App": resource("Lambda::Function", Code=code, **settings),
         "Url": resource("Lambda::Url", TargetFunctionArn={"Ref": "App"}, AuthType="NONE"),
     }
-    folder = place / ".serverless"
     write(folder / "cloudformation-template-update-stack.json", {"Resources": resources})
-    state = {"service": "packed", "provider": {"stage": "live", "region": US}}
-    write(folder / "serverless-state.json", {"service": state})
+    state = {"service": "packed", "provider": {"stage": "dev", "region": region}}
+    package = {"artifactDirectoryName": "serverless/packed/live/17"}
+    write(folder / "serverless-state.json", {"service": state, "package": package})
     write_archive(folder / "shop.zip", members)
 
 
@@ -119,7 +167,7 @@ def handler(event, context):
     return {"statusCode": 200, "body": json.dumps(found + [open("latest").read()])}
 """
     files = {"bin/tool": (PROGRAM, ""), "latest": (LINK, "data/a.txt"), "./data/a.txt": "a" * 999}
-    write_package(tmp_path, files | {"app.py": app})
+    write_package(tmp_path / ".serverless", files | {"app.py": app})
     services = {"api": "serverless.yml", "packed": ".serverless"}
     services = {name: {"template": path, "env": ENV} for name, path in services.items()}
     with deployed(tmp_path, **services) as api:
@@ -152,6 +200,21 @@ def handler(event, context):
     assert not list(tmp_path.glob("**/archives"))
 
 
+def test_queues_topics_buses_and_schedules_reach_their_function(tmp_path):
+    (tmp_path / "serverless.yml").write_text(CONSUMERS)
+    (tmp_path / "post.py").write_text(POST)
+    api = {"template": "serverless.yml", "env": ENV | {"NOTES": str(tmp_path)}, "regions": [US]}
+    with deployed(tmp_path, api=api, aws=MOTO | {"regions": [US]}) as run:
+        assert run.value("/") == 0
+        wait_until(lambda: len(notes(tmp_path, "take")) >= 5, 120, "five events")
+        text = " ".join(run.finish()["notes"])
+    failures = [json.loads(note) for note in notes(tmp_path, "take") if "requestContext" in note]
+    assert [failure["requestContext"]["approximateInvokeCount"] for failure in failures] == [1]
+    others = [note for note in notes(tmp_path, "take") if "requestContext" not in note]
+    assert sorted(others) == ["bus", "shop", "topic", '{"n": 2}']
+    assert "schedule rate(1 day)" in text and "rate(2 days)" not in text
+
+
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
@@ -178,15 +241,24 @@ def test_a_file_that_only_defines_tables_keeps_its_own_region(tmp_path):
     assert check(tmp_path, tables=["serverless.yml"])["tables"] == [f"cart-{EU}"]
 
 
+def test_a_package_that_names_its_region_runs_only_there(tmp_path):
+    for region in (US, EU):
+        write_package(tmp_path / "packages" / region, {"app.py": ""}, region, f"cart-{region}")
+    error = check(tmp_path, services={"api": {"template": f"packages/{US}"}})
+    assert f"Cart names {US}, so this package cannot run in {EU}" in " ".join(error.split())
+    found = check(tmp_path, services={"api": {"template": "packages"}})
+    assert found["tables"] == [f"cart-{EU}", f"cart-{US}"]
+
+
 @pytest.mark.parametrize("name", ["../app.py", "a/../../app.py", "/app.py", "a/" * 600])
 def test_an_archive_stays_in_its_folder(tmp_path, name):
-    write_package(tmp_path, {name: ""})
+    write_package(tmp_path / ".serverless", {name: ""})
     error = check(tmp_path, services={"api": {"template": ".serverless"}})
     assert "leaves its folder" in " ".join(error.split())
 
 
 def test_an_archive_has_lambdas_size_limit(tmp_path):
-    write_package(tmp_path, {"app.py": ""})
+    write_package(tmp_path / ".serverless", {"app.py": ""})
     path = tmp_path / ".serverless/shop.zip"
     content = bytearray(path.read_bytes())
     size = content.index(b"PK\x01\x02") + 24
@@ -198,7 +270,9 @@ def test_an_archive_has_lambdas_size_limit(tmp_path):
 
 def test_nothing_is_written_through_a_link(tmp_path):
     (tmp_path / "outside").mkdir()
-    write_package(tmp_path, {"door": (LINK, str(tmp_path / "outside")), "door/app.py": ""})
+    write_package(
+        tmp_path / ".serverless", {"door": (LINK, str(tmp_path / "outside")), "door/app.py": ""}
+    )
     check(tmp_path, services={"api": {"template": ".serverless"}})
     done = atoll(tmp_path, "run", "it.yaml")
     assert done.returncode != 0 and "cannot create the link" in done.stdout + done.stderr

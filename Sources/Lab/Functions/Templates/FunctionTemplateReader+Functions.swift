@@ -89,12 +89,13 @@ extension FunctionTemplateReader {
         {
             return Files.parentDirectory(of: folder)
         }
-        guard !Files.isDirectory(folder) else { return folder }
+        if Files.isDirectory(folder) || self.checkedArchives.contains(folder) { return folder }
         do { _ = try CodeArchive(folder) } catch {
             let problem = Files.exists(folder) ? error.message : "does not exist"
             let message = "the code of \(resource.id), \(folder), \(problem)"
             throw self.makeError(at: position, message, hint: hint)
         }
+        self.checkedArchives.insert(folder)
         return folder
     }
 

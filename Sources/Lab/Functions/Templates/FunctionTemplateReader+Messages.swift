@@ -213,8 +213,8 @@ extension FunctionTemplateReader {
             return name
         }
         var retries = AsynchronousRetries()
-        let key = function.type == Self.functionTypes[0] ? "DeadLetterQueue" : "DeadLetterConfig"
-        if let target = try property(key) {
+        for key in ["DeadLetterConfig", "DeadLetterQueue"] {
+            guard let target = try property(key) else { continue }
             retries.deadLetterQueue = try queue(target["TargetArn"])
         }
         var config = try property("EventInvokeConfig")

@@ -43,6 +43,8 @@ final class FunctionTemplateReader {
     /// The index of each route in `stack`, by its method and the shape of its path.
     var routeIndices: [[String]: Int] = [:]
     private var omitted: Set<String> = []
+    /// The paths of the archives that are known to be valid.
+    var checkedArchives: Set<String> = []
     /// The layers of the templates, by ARN.
     var layers: [String: Resource] = [:]
     /// The types of the resources that `stack` describes, or that only connect other resources.
