@@ -56,6 +56,13 @@ PLAN = {
 }
 
 
+def is_recorded(page: Page, text: str) -> bool:
+    """Whether the recording has a final sample after an event. The last one can be replaced."""
+    film = page.tab.evaluate("fetch('/v1/film').then((response) => response.json())")
+    at = next(event["at"] for event in film["events"] if text in event["text"])
+    return sum(moment["at"] > at for moment in film["moments"]) >= 2
+
+
 def present(page: Page, place: Path) -> None:
     """Evacuates a region, and kills its copy."""
     us, eu = (page.tab.get_by_role("region", name=name, exact=True) for name in (US, EU))
@@ -76,6 +83,8 @@ def present(page: Page, place: Path) -> None:
     page.button(f"mailer@{EU} exited", eu).wait_for()
     page.shows(f"mailer@{EU} exited by itself", "is served")
     page.check()
+    # The replay shows the first sample after an event, which must not include the next fault.
+    wait_until(lambda: is_recorded(page, "exited by itself"), 60)
     page.button(f"api@{EU} running", eu).click()
     page.button("Freeze", page.tab.locator("#menu")).click()
     page.shows(f"is not served in {EU}")
