@@ -144,6 +144,19 @@ def test_the_messages_of_a_lost_region_are_stranded(tmp_path):
     assert report["cause"]["kind"] == "stranded-messages"
 
 
+def test_an_early_retry_outlasts_the_lock_of_a_killed_invocation(tmp_path):
+    plan = shop(tmp_path, "hang_with_lock", [US]) | {"after-start": f"{POST} && {ADDRESSES}"}
+    plan["services"]["worker"]["timeout"] = "12s"
+    with holding(tmp_path, plan) as process:
+        run = Deployment(tmp_path, process)
+        wait_until(lambda: notes(tmp_path, "lock"), 120)
+        log = next(tmp_path.rglob(f"worker@{US}.log"))
+        run.atoll("fault", "region-down", US, "--for", "2s")
+        wait_until(lambda: log.read_text().count("starting consumers") > 1, 120)
+        (row,) = run.finish()["messages"]
+    assert (row["processed"], row["failed"]) == (1, 0)
+
+
 def slow_shop(place, regions, worker="store_on_retry"):
     """A shop whose worker would wait five minutes for a batch, and an hour for a retry."""
     queue = "arn:aws:sqs:${AWS::Region}:123456789012:orders"

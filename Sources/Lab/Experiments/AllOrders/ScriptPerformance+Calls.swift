@@ -1,6 +1,7 @@
 import CommandKit
 import ControlAPI
 import EventLoop
+import Functions
 import JSON
 import Journeys
 import OneCopy
@@ -20,6 +21,8 @@ extension ScriptPerformance {
     /// How long a request is held for a rival, who may wait for a lock or a cold start.
     private static let rivalTime: Nanoseconds = .seconds(3)
     private static let serialRivalTime: Nanoseconds = .milliseconds(200)
+    /// How long messages wait for a call to end; the call may itself wait for their function.
+    private static let messageHoldTime: Nanoseconds = .seconds(2)
     private static let excerptBytesMax = 200
 
     func perform(_ plan: PlannedCall) async throws(CheckStopped) {
@@ -80,6 +83,8 @@ extension ScriptPerformance {
                 .copyPort(for: target, in: self.stage.regions[plan.region])
         else { return nil }
         let timeout = max(Self.hangTime, self.stage.steps[plan.step].timeout)
+        // A consumer's requests would count as the call's, and meet the call's fault.
+        self.stage.run.deployment?.messages.hold(atMost: Self.messageHoldTime)
         let start = LocalTimeFormat.now
         let response = await customer.call(
             step: plan.step,

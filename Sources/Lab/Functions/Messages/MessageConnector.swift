@@ -105,10 +105,6 @@ import UserText
             preconditionFailure("a source has no function")
         }
         let (name, region) = (self.service.name, self.creator.region)
-        // One invocation beyond Atoll's limit makes the host report that the limit was reached.
-        let limits = [
-            concurrency, function.reservedConcurrency, self.service.settings.concurrency + 1,
-        ]
         var outcome = MessageSourceOutcome(
             service: name,
             function: function.id,
@@ -120,7 +116,8 @@ import UserText
             function,
             outcome: outcome,
             port: self.invocationPort,
-            concurrency: limits.compactMap { $0 }.min() ?? 1,
+            concurrency: [concurrency, function.reservedConcurrency].compactMap { $0 }.min(),
+            processesMax: self.service.settings.concurrency,
             on: self.loop
         ) { [application] in application.isRunning(name, in: region) }
     }

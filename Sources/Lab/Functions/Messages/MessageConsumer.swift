@@ -39,8 +39,10 @@ import Primitives
 
     let function: FunctionDefinition
     let loop: EventLoop
-    /// The most invocations at a time.
-    let concurrency: Int
+    /// The most invocations at a time on AWS, if there is a limit.
+    private let concurrency: Int?
+    /// Atoll's limit on the function's processes.
+    private let processesMax: Int
     var outcome: MessageSourceOutcome
     /// The number of batches that have started and are not finished.
     private(set) var runningCount = 0
@@ -49,6 +51,8 @@ import Primitives
     /// Whether the run waits for the remaining messages, so that no batch waits for its window.
     var isDraining = false
     var isStopped = false
+    /// The time before which no invocation starts.
+    var heldUntil: Nanoseconds = 0
     /// The time until which an invocation that was killed with its copy may still hold a lock.
     private(set) var lockedUntil: Nanoseconds = 0
     private let port: UInt16
@@ -58,18 +62,25 @@ import Primitives
         _ function: FunctionDefinition,
         outcome: MessageSourceOutcome,
         port: UInt16,
-        concurrency: Int,
+        concurrency: Int?,
+        processesMax: Int,
         on loop: EventLoop,
         isCopyRunning: @escaping @MainLoop () -> Bool
     ) {
-        precondition(concurrency > 0, "a consumer could never run")
+        precondition(concurrency != 0 && processesMax > 0, "a consumer could never run")
         (self.function, self.outcome, self.port, self.loop) = (function, outcome, port, loop)
         (self.concurrency, self.isCopyRunning) = (concurrency, isCopyRunning)
+        self.processesMax = processesMax
     }
 
     /// Whether the copy can be invoked; while it cannot, no message uses up an attempt.
     var isUp: Bool { !self.isStopped && self.isCopyRunning() }
-    var hasRoom: Bool { self.isUp && self.runningCount < self.concurrency }
+    var hasRoom: Bool {
+        // One invocation beyond Atoll's limit makes the host report that the limit was reached.
+        // That would mislead in the drain, whose early retries come all at once.
+        let limit = min(self.concurrency ?? .max, self.processesMax + (self.isDraining ? 0 : 1))
+        return self.isUp && self.runningCount < limit
+    }
 
     func pause() async { await self.loop.sleep(milliseconds: Self.pollMilliseconds) }
 
@@ -85,10 +96,10 @@ import Primitives
     }
 
     func invoke(_ event: JSONValue) async -> Result {
+        while self.loop.now < self.heldUntil { await self.loop.sleep(milliseconds: 5) }
         let path = "\(FunctionHost.invocationPrefix)\(self.function.id)/invocations"
         let request = HTTPRequestBuilder(method: "POST", target: path, host: "localhost")
         let bytes = request.serialize(body: event.serialized())
-        let lockEnd = self.loop.now + min(self.function.timeout, Self.lockTimeMax)
         let response: (status: Int, isError: Bool, body: [UInt8])? = await withCheckedContinuation {
             continuation in
             let timeout = EmulatorClient.patientTimeout
@@ -99,7 +110,9 @@ import Primitives
                 )
             }
         }
-        if response == nil { self.lockedUntil = max(self.lockedUntil, lockEnd) }
+        if response == nil {
+            self.lockedUntil = self.loop.now + min(self.function.timeout, Self.lockTimeMax)
+        }
         guard let response, response.status == 200, !self.isStopped else { return .unavailable }
         guard response.isError else { return .returned(response.body) }
         let error = (try? JSONValue(parsing: response.body)) ?? [:]

@@ -59,9 +59,15 @@ import UserText
 
     private var activity: Int { self.survivors.reduce(0) { $0 + $1.invoker.activity } }
 
+    /// Delays new invocations until the next wait, or for at most `time`.
+    public func hold(atMost time: Nanoseconds) {
+        for consumer in self.consumers { consumer.invoker.heldUntil = self.loop.now + time }
+    }
+
     /// Ends the batch windows, and waits until only messages that await a retry remain.
     public func awaitIdle(atMost limit: Nanoseconds, isInterrupted: () -> Bool) async -> Progress {
         for consumer in self.consumers { consumer.invoker.isDraining = true }
+        self.hold(atMost: 0)
         let timeout = self.consumers.map(\.invoker.function.timeout).max() ?? 0
         let start = self.loop.now
         var progressAt = start

@@ -42,6 +42,16 @@ def store_on_retry(event, context):
     store(event, context)
 
 
+def hang_with_lock(event, context):
+    """The first invocation locks the message until its timeout, and later ones respect that."""
+    lock = PLACE / "lock.jsonl"
+    if not lock.exists():
+        note("lock", time.time() + context.get_remaining_time_in_millis() / 1000)
+        hang(event, context)
+    if time.time() < float(lock.read_text()):
+        raise ValueError("in progress")
+
+
 def hang(event, context):
     time.sleep(900)
 
