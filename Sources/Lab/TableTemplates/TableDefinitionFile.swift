@@ -137,14 +137,18 @@ public struct TableDefinitionFile: Sendable {
         of reader: TableFileReader
     ) {
         let isNamed = !reader.nameless.contains(table.name)
-        let first = self.tables.first { $0.name == table.name }?.declaredRegions ?? []
-        guard !isNamed || Set(first).isDisjoint(with: table.declaredRegions ?? first) else {
+        let first = self.tables.first { $0.name == table.name }
+        let declared = first?.declaredRegions ?? []
+        guard !isNamed || Set(declared).isDisjoint(with: table.declaredRegions ?? declared) else {
             return
         }
+        let isSeparate = Set(first?.regions ?? []).isDisjoint(with: table.regions)
         let text =
             "Two files define the table \(TextEscaper.escapeForTerminal(table.name)) "
             + (isNamed ? "in different regions. " : "without a TableName. ")
-            + "It is one table here, but on AWS they would be two that share no items."
+            + (isSeparate
+                ? "As on AWS, they are" : "It is one table here, but on AWS they would be")
+            + " two that share no items."
         if !self.warnings.contains(text) { self.warnings.append(text) }
     }
 

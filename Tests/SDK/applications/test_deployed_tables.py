@@ -184,11 +184,16 @@ def test_a_template_that_no_service_runs_is_evaluated_once(tmp_path):
     assert check(tmp_path / "shop", tables=["template.yaml"])["tables"] == [f"shop-{US}"]
 
 
-@pytest.mark.parametrize(("name", "cause"), [(None, "without a TableName"), ("cart", "regions")])
-def test_two_tables_that_become_one_are_a_warning(tmp_path, name, cause):
-    write_assembly(tmp_path, Blue=(US, stack(table(name))), Green=(EU, stack(table(name))))
-    notes = check(tmp_path, tables=["cdk.out"])["notes"]
-    assert [note for note in notes if cause in note and "on AWS they would be two" in note]
+@pytest.mark.parametrize(
+    ("cart", "warning"),
+    [
+        (table(replicas=[US, EU]), "without a TableName. It is one table here, but on AWS"),
+        (table("cart"), "in different regions. As on AWS, they are two"),
+    ],
+)
+def test_a_table_that_two_stacks_define_is_a_warning(tmp_path, cart, warning):
+    write_assembly(tmp_path, Blue=(US, stack(cart)), Green=(EU, stack(cart)))
+    assert warning in " ".join(check(tmp_path, tables=["cdk.out"])["notes"])
 
 
 def consumer(queue):
