@@ -60,6 +60,7 @@ extension TableFileReader {
 /// The folder that `serverless package` writes.
 struct ServerlessPackage {
     static let templateName = "cloudformation-template-update-stack.json"
+    private static let stateName = "serverless-state.json"
 
     let stackName: String
     /// The region for which the framework resolved the variables.
@@ -67,7 +68,7 @@ struct ServerlessPackage {
 
     /// Reads the state beside a packaged template; returns nil for any other file.
     init?(template path: String) {
-        let state = Files.parentDirectory(of: path) + "/serverless-state.json"
+        let state = Files.parentDirectory(of: path) + "/" + Self.stateName
         guard path.split(separator: "/").last == Self.templateName[...],
             let root = try? StackTemplate.parseDocument(at: state), let service = root["service"],
             let name = service["service"]?.text, let provider = service["provider"]
@@ -102,7 +103,16 @@ struct ServerlessPackage {
     static func describeReuse(of root: YAMLNode, at path: String, in region: String)
         throws(InputError) -> [String]
     {
-        guard let own = ServerlessPackage(template: path)?.region, own != region else { return [] }
+        guard path.split(separator: "/").last == Self.templateName[...] else { return [] }
+        guard let own = ServerlessPackage(template: path)?.region else {
+            let state = Files.parentDirectory(of: path) + "/" + Self.stateName
+            guard Files.exists(state) else {
+                return ["a package for each region (\(Self.stateName) is missing)"]
+            }
+            let hint = "Run \"serverless package\" again."
+            throw InputError(state, "is damaged, or names no service and region", hint: hint)
+        }
+        guard own != region else { return [] }
         for resource in root["Resources"]?.entries ?? [] {
             let settings = ["TableName", "Environment"].compactMap {
                 resource.value["Properties"]?[$0]

@@ -248,6 +248,9 @@ def test_a_package_that_names_its_region_runs_only_there(tmp_path):
     assert f"Cart names {US}, so this package cannot run in {EU}" in " ".join(error.split())
     found = check(tmp_path, services={"api": {"template": "packages"}})
     assert found["tables"] == [f"cart-{EU}", f"cart-{US}"]
+    (tmp_path / "packages" / US / "serverless-state.json").write_text("")
+    error = check(tmp_path, services={"api": {"template": f"packages/{US}"}})
+    assert "serverless-state.json: is damaged" in " ".join(error.split())
 
 
 @pytest.mark.parametrize("name", ["../app.py", "a/../../app.py", "/app.py", "a/" * 600])
