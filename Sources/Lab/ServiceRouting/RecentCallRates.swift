@@ -7,8 +7,6 @@ struct RecentCallRates {
     private struct Pair: Hashable { let location, region: String }
     private typealias Counts = [Pair: (calls: Int, failures: Int)]
 
-    private static let samplesMax = 11
-
     private var totals: Counts = [:]
     private var samples: [(at: Nanoseconds, totals: Counts)] = []
 
@@ -24,7 +22,13 @@ struct RecentCallRates {
     }
 
     mutating func takeSample(now: Nanoseconds) {
-        self.samples = self.samples.suffix(Self.samplesMax - 1) + [(now, self.totals)]
+        self.samples.append((now, self.totals))
+        self.samples.removeFirst(Self.countExpired(self.samples.map(\.at), now: now))
+    }
+
+    /// Returns the number of samples before the latest one that is at least a second old.
+    static func countExpired(_ times: [Nanoseconds], now: Nanoseconds) -> Int {
+        times.dropFirst().prefix { $0 + .seconds(1) <= now }.count
     }
 
     var flows: [ApplicationStatus.CustomerFlow] {

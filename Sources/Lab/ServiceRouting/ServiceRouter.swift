@@ -13,7 +13,6 @@ public import Topology
     public nonisolated static let probeHeader = "x-atoll-probe"
     public static let eventsMax = 100_000
     private static let copyCallsMax = 500_000
-    private static let collectInterval: Nanoseconds = 100_000_000
 
     /// The port on `localhost`; zero before ``start()``.
     public private(set) var port: UInt16 = 0
@@ -25,7 +24,6 @@ public import Topology
     private let shared: SharedRoutingState
     private let loop: EventLoop
     private var thread: ProxyThread?
-    private var timer: LoopTimer?
     private var rates = RecentCallRates()
     private var log: RoutedCallLog
     private var routeEvents: [RouteEvent] = []
@@ -101,19 +99,12 @@ public import Topology
                 hint: self.settings.port == nil ? "" : "Change or remove the router's port."
             )
         }
-        let interval = Self.collectInterval
-        self.timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: interval) {
-            self.collect()
-            self.rates.takeSample(now: self.loop.now)
-            let calls = self.shared.state.withLock { $0.links.map(\.calls) }
-            self.samples = self.samples.suffix(10) + [(self.loop.now, calls)]
-        }
+        self.takeSample()
     }
 
     /// Closes all connections; the calls in flight stay open in ``calls``.
     public func stop() {
         self.collect()
-        self.timer.take()?.cancel()
         self.thread = nil
     }
 
@@ -170,7 +161,9 @@ public import Topology
         return self.shared.state.withLock { $0.customers.cachedRegions(now: now) }
     }
 
+    /// The router's state, with its rates since the latest reading that is a second old.
     public var status: ApplicationStatus.Router {
+        self.takeSample()
         let state = self.shared.state.withLock { (router: $0.router, links: $0.links) }
         let now = self.loop.now
         var status = ApplicationStatus.Router()
@@ -202,6 +195,14 @@ public import Topology
     public var calls: RoutedCallLog {
         self.collect()
         return self.log
+    }
+
+    private func takeSample() {
+        self.collect()
+        let now = self.loop.now
+        self.rates.takeSample(now: now)
+        self.samples.append((now, self.shared.state.withLock { $0.links.map(\.calls) }))
+        self.samples.removeFirst(RecentCallRates.countExpired(self.samples.map(\.at), now: now))
     }
 
     private func collect() {

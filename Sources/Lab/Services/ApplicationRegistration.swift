@@ -14,11 +14,16 @@ import TemporaryClusters
     private var isRegistered = false
     private var syncCount = 0
     private var taskCount = 0
+    /// Notified when the registration ends.
+    private let ending: ChangeNotifier
     private var loop: EventLoop { self.cluster.loop }
 
     private static let timeout: Nanoseconds = .milliseconds(ApplicationStatus.leaseMilliseconds)
 
-    init(_ cluster: TestClusterHandle) { self.cluster = cluster }
+    init(_ cluster: TestClusterHandle) {
+        self.cluster = cluster
+        self.ending = ChangeNotifier(on: cluster.loop)
+    }
 
     /// Keeps sending `status` and applying the response, until ``unregister()``.
     func register(
@@ -33,7 +38,8 @@ import TemporaryClusters
         }
         self.keepRunning("a service lost its endpoint") { () async throws(ClusterError) in
             for caller in self.callers { _ = try await self.open(caller) }
-            await self.loop.wait(atMost: .seconds(1)) { !self.isRegistered }
+            guard self.isRegistered else { return }
+            await self.ending.wait(until: self.loop.nextTick(every: .seconds(1)))
         }
     }
 
@@ -59,6 +65,7 @@ import TemporaryClusters
     func unregister() async {
         guard self.isRegistered else { return }
         self.isRegistered = false
+        self.ending.notify()
         // A request in flight would renew them.
         await self.loop.wait(atMost: Self.timeout) { self.taskCount == 0 }
         _ = try? await self.sync(.init { $0.stopped = true })

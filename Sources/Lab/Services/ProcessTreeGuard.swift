@@ -28,11 +28,12 @@ public struct ProcessTreeGuard {
         _ = fcntl(ends[0], F_SETFL, O_NONBLOCK)
         for stream in [STDOUT_FILENO, STDERR_FILENO] { dup2(ends[1], stream) }
         signal(SIGPIPE, SIG_DFL)
+        guard let waiter = ChildEventWaiter() else { return LoggedProcess.cannotExecute }
         let root = ProcessSupervision.startAdoptingOrphans(["/bin/sh", "-c", arguments[1]])
         guard root > 0 else { return LoggedProcess.cannotExecute }
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_IGN) }
         var parent = Self(root: root, output: ends[0], log: RotatingLog(path: arguments[0]))
-        parent.serve()
+        parent.serve(with: waiter)
         while parent.reapChildren() {
             parent.signalDescendants(SIGKILL)
             usleep(1_000)
@@ -41,17 +42,14 @@ public struct ProcessTreeGuard {
         return parent.status ?? LoggedProcess.cannotExecute
     }
 
-    private mutating func serve() {
+    private mutating func serve(with waiter: ChildEventWaiter) {
         // After SIGTERM, the children of a shell may take longer than the shell.
         var isTerminating = false
         self.acknowledge()
         while self.reapChildren(), self.status == nil || isTerminating {
-            var files = [Self.socket, self.output].map {
-                pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
-            }
-            poll(&files, 2, 50)
-            if files[1].revents != 0 { _ = self.copyOutput() }
-            guard files[0].revents != 0 else { continue }
+            let readable = waiter.wait(for: [Self.socket, self.output])
+            if readable.contains(self.output) { _ = self.copyOutput() }
+            guard readable.contains(Self.socket) else { continue }
             var number: Int32 = 0
             guard recv(Self.socket, &number, 4, 0) == 4 else { return }
             isTerminating = isTerminating || number == SIGTERM

@@ -9,6 +9,17 @@ extension RunMeasurements {
         return times.contains(nil) ? nil : times.compactMap { $0 }.reduce(healedAt, max)
     }
 
+    /// The failed regions that had clients and have served none since the heal.
+    ///
+    /// There is no ``failbackTime`` until each of them serves a request.
+    public var regionsAwaitingFailback: [String] {
+        guard let healedAt = self.healedAt else { return [] }
+        let served = self.servedAttempts
+        let used = Set(served.lazy.filter { $0.end >= healedAt }.map { $0.region })
+        return self.returnTimes(after: healedAt, in: served).filter { !used.contains($0.region) }
+            .map { self.names.regions[Int($0.region)] }
+    }
+
     /// A warning if clients were served after the heal, but did not fail back.
     var failbackNotes: [String] {
         guard let healedAt = self.healedAt else { return [] }

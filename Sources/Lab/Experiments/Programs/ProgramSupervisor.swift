@@ -1,5 +1,6 @@
 import CommandKit
 import OperatingSystem
+import Services
 import SimulationHost
 
 /// The parent process of the user's program, which observes its processes and stops them.
@@ -9,6 +10,7 @@ import SimulationHost
 public final class ProgramSupervisor {
     /// The first argument of the internal command line, which the program's arguments follow.
     public static let command = "program-supervisor"
+    private static let socket: Int32 = 3
 
     private let channel: SupervisorChannel
     private let tree: ProcessTree
@@ -18,26 +20,30 @@ public final class ProgramSupervisor {
     private var thresholdNote: String?
 
     public static func run(_ arguments: [String]) -> Int32 {
-        guard !arguments.isEmpty, fcntl(3, F_SETFD, FD_CLOEXEC) == 0 else {
+        guard !arguments.isEmpty, fcntl(self.socket, F_SETFD, FD_CLOEXEC) == 0 else {
             return ExitCode.usageError
         }
+        guard let waiter = ChildEventWaiter() else { return ExitCode.failed }
         let pid = ProcessSupervision.startAdoptingOrphans(arguments)
         guard pid > 0 else { return ExitCode.failed }
-        ProgramSupervisor(program: pid).supervise()
+        ProgramSupervisor(program: pid).supervise(with: waiter)
         return ExitCode.success
     }
 
     private init(program: Int32) {
-        self.channel = SupervisorChannel(socket: 3)
+        self.channel = SupervisorChannel(socket: Self.socket)
         self.tree = ProcessTree(root: program, at: monotonicSeconds())
         self.channel.send(.started, program)
     }
 
-    private func supervise() {
-        blockSignal(SIGCHLD)
+    private func supervise(with waiter: ChildEventWaiter) {
+        // The kernel does not report the descendants of a child, so the tree must be sampled.
         var sampleAt = 0.0
         while !self.channel.isClosed {
-            if !self.handleNextEvent() { _ = waitForSignal(SIGCHLD, nanoseconds: 20_000_000) }
+            if !self.handleNextEvent() {
+                let rest = max(0, sampleAt - monotonicSeconds())
+                waiter.wait(for: [Self.socket], atMostMilliseconds: Int32(rest * 1_000) + 1)
+            }
             let (request, now) = (self.channel.receive(), monotonicSeconds())
             guard now >= sampleAt || request != nil else { continue }
             self.tree.sample(at: now)

@@ -11,7 +11,7 @@ final class SupervisorChannel {
         case failure, problem, note, finished
     }
 
-    private let socket: Int32
+    let socket: Int32
     private(set) var isClosed = false
 
     init(socket: Int32) { self.socket = socket }

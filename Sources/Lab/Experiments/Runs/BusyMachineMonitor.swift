@@ -10,8 +10,11 @@ package import RunReports
     private(set) var hasMetSaturation = false
     private var timer: LoopTimer?
 
+    /// This is no fraction of a second, so that the samples do not keep meeting periodic work.
+    private static let interval: Nanoseconds = .milliseconds(470)
+
     init(on loop: EventLoop) {
-        self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: .milliseconds(100)) {
+        self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: Self.interval) {
             guard let length = HostSystem.runQueueLength else { return }
             self.load.add(runQueueLength: length, at: loop.now)
             if self.load.isSaturated { self.hasMetSaturation = true }

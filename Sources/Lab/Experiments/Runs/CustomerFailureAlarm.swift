@@ -37,6 +37,11 @@ struct CustomerFailureAlarm {
         return due.sorted { $0.value.since < $1.value.since }.map { $0.key.region }
     }
 
+    /// Whether a route is failing in any region but the given ones.
+    func hasIncident(outside regions: Set<String>) -> Bool {
+        self.incidents.keys.contains { !regions.contains($0.region) }
+    }
+
     mutating func clear(_ region: String) {
         self.incidents = self.incidents.filter { $0.key.region != region }
     }

@@ -89,7 +89,13 @@ extension ExperimentRun {
     }
 
     private func failedCalls(since time: Nanoseconds) -> [RoutedCall]? {
-        self.recentCalls(since: time)?.filter { !$0.isServed }.map { $0.call }
+        guard self.application?.router != nil else { return nil }
+        guard self.hasDoubtfulCall(since: time) else { return [] }
+        return self.recentCalls(since: time)?.filter { !$0.isServed }.map { $0.call }
+    }
+
+    func hasDoubtfulCall(since time: Nanoseconds) -> Bool {
+        self.application?.router?.calls.hasDoubtfulCall(since: time, now: self.loop.now) == true
     }
 
     var firstStepAt: Nanoseconds? {
@@ -140,7 +146,8 @@ extension ExperimentRun {
                 + (self.cluster.isOwn ? self.directory.clusterVariable + " " : "") + "atoll fault"
         )
         while self.isHolding, !self.cluster.isGone, self.steps.clusterFailure == nil {
-            await self.sleepAndPollTraffic()
+            let time = self.manualFaultAt == nil ? self.loop.now + Self.pollInterval : .max
+            await self.sleepAndPollTraffic(until: time)
             if self.manualFaultAt == nil, await self.steps.hasActiveFaults(including: { _ in true })
             {
                 self.manualFaultAt = self.loop.now

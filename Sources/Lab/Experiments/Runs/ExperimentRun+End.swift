@@ -3,6 +3,8 @@ import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import Primitives
+import ServiceRouting
+import Services
 import TemporaryClusters
 import UserText
 
@@ -89,7 +91,7 @@ extension ExperimentRun {
             // The nodes' parts of the record lag behind the gateway's.
             await self.loop.sleep(milliseconds: 1_000)
         } while await self.verdict.computeMetricsFromHistory(
-            self.makeProgressSnapshot().events,
+            self.currentEvents,
             \.unreplicatedCount
         ) != 0
             && self.loop.now < deadline && !self.isInterrupted && !self.cluster.isGone
@@ -124,15 +126,27 @@ extension ExperimentRun {
         )
         var checkAt = wait.earliestEnd
         var reason: String?
+        // The regions that customers had not returned to, and the first call that may show a return.
+        var (absent, firstCall) = ([String](), 0)
         while !self.isInterrupted, !self.hasWorkloadEnded, !self.cluster.isGone {
-            await self.sleepAndPollTraffic()
+            await self.sleepAndPollTraffic(until: checkAt)
             let now = self.loop.now
             guard now >= checkAt else { continue }
+            checkAt = now + Self.pollInterval
             let isFailing = !self.live.failingRegions(at: now).isEmpty
             if isFailing, !wait.isOverdue(at: now) { continue }
             // Generated load never falls silent, so it has recovered unless its requests fail.
             if self.plan.hasLoad, !isFailing, self.steps.lostRegions.isEmpty { return }
+            // A program may also return to a region without the router.
+            if self.program == nil, let calls = self.application?.router?.calls.calls {
+                if wait.isFailbackPending(in: absent, calls: calls[firstCall...], at: now) {
+                    checkAt = self.loop.nextTick(every: .seconds(1))
+                    continue
+                }
+                firstCall = calls.lastIndex { $0.span.from + .seconds(5) < now } ?? 0
+            }
             let result = await self.measureClientRecovery(wait, at: now)
+            absent = result.absent
             guard let next = result.reason else {
                 // The router kept carrying calls during the measurement, and those count too.
                 if !wait.isOverdue(at: now), self.hasFailedCall(since: result.until ?? now) {
@@ -150,18 +164,31 @@ extension ExperimentRun {
         }
     }
 
-    /// Measures the record, and returns how far it reached and what the run must still wait for.
+    private struct RecoveryStatus: Sendable {
+        /// The time that the measurement reached.
+        var until: Nanoseconds?
+        /// What the run must still wait for.
+        var reason: String?
+        /// The regions that await their failback.
+        var absent: [String] = []
+    }
+
     private func measureClientRecovery(_ wait: RecoveryWaitPolicy, at now: Nanoseconds) async
-        -> (until: Nanoseconds?, reason: String?)
+        -> RecoveryStatus
     {
-        var events = self.makeProgressSnapshot().events
+        var events = self.currentEvents
         events.observation.ending = .complete
-        var result: (until: Nanoseconds?, reason: String?)?
+        var result: RecoveryStatus?
         MainLoop.startTask { [events] in
             let found = await self.verdict.computeMetricsFromHistory(events) {
-                (until: $0.observation.until, reason: wait.reasonToWait($0, at: now))
+                RecoveryStatus(
+                    until: $0.observation.until,
+                    reason: wait.reasonToWait($0, at: now),
+                    absent: $0.observation.routedCalls == nil ? [] : $0.regionsAwaitingFailback
+                )
             }
-            result = found ?? (nil, nil)
+            result = found ?? RecoveryStatus()
+            self.changes.notify()
         }
         // Reading a backlog of the record in one piece would stall the load and the probe.
         while true {

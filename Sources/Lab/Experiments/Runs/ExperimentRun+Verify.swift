@@ -18,7 +18,7 @@ extension ExperimentRun {
             for _ in 0..<(self.plan.scenario == nil ? 4 : 1) {
                 await self.cutHistory()
                 let inFlight = await self.verdict.computeMetricsFromHistory(
-                    self.makeProgressSnapshot().events,
+                    self.currentEvents,
                     \.unreplicatedCount
                 )
                 if inFlight == 0 || self.events.difference != nil { return }

@@ -30,7 +30,13 @@ import UserText
     let progress: RunProgress
     var events = ExperimentRunEvents()
     var live: LiveTrafficMonitor
-    var program: ManagedChildProcess?
+    var program: ManagedChildProcess? {
+        didSet { self.program?.onExit = { [changes] in changes.notify() } }
+    }
+    /// Notified at each event that a caller of ``sleepAndPollTraffic(until:)`` may wait for.
+    let changes: ChangeNotifier
+    /// The latest time at which the history was growing fast.
+    var historyBusyAt: Nanoseconds = 0
     /// The setup commands, whose background processes keep running until the end.
     var setups: [ManagedChildProcess] = []
     var load: LoadGenerator?
@@ -59,9 +65,10 @@ import UserText
         of: self.directory,
         on: self.loop,
         attempts: { [unowned self] in self.load?.attempts },
+        takeEvents: { [unowned self] in self.currentEvents },
         takeSnapshot: { [unowned self] in self.makeProgressSnapshot() }
     )
-    private var state = LiveVerdictPublisher.State.preparing
+    private(set) var state = LiveVerdictPublisher.State.preparing
     /// Whether measurement is complete and the run only waits for the program to exit.
     var isMeasured = false
     var isEnded = false
@@ -79,6 +86,7 @@ import UserText
         self.cluster = cluster
         self.progress = progress
         self.loop = loop
+        self.changes = ChangeNotifier(on: loop)
         self.live = LiveTrafficMonitor(cluster.records[0], since: .max)
         self.runbook = TableStepExecutor(cluster, file: directory.tablesInUse, plan.time, on: loop)
         self.steps = StepExecutor(plan, cluster, progress, self.runbook, on: loop)
@@ -92,7 +100,7 @@ import UserText
     }
 
     /// The clock at the program's first request; now, before there was one.
-    private var origin: Nanoseconds { self.events.firstRequest ?? self.loop.now }
+    var origin: Nanoseconds { self.events.firstRequest ?? self.loop.now }
 
     func run() async throws(ClusterError) -> ExperimentRunEvents {
         let signals = self.handleSignals()
@@ -101,6 +109,7 @@ import UserText
                 "another run is using this cluster: each run also measures the other's requests"
             )
         }
+        self.verdict.onDowntimeExceeded = { [changes] in changes.notify() }
         self.verdict.startPublishing()
         defer {
             self.verdict.stopPublishing()
@@ -160,27 +169,6 @@ import UserText
         return self.events
     }
 
-    /// Returns the run's current state, for the dashboard.
-    func makeProgressSnapshot() -> LiveVerdictPublisher.RunSnapshot {
-        var snapshot = LiveVerdictPublisher.RunSnapshot(
-            state: self.state,
-            events: self.addingRouterObservations(to: self.events)
-        )
-        snapshot.events.findings = self.runbook.findings
-        snapshot.events.observation.probe = self.probe?.calls
-        snapshot.events.observation.lostRegions = self.steps.lostRegions
-        if let load = self.load { snapshot.events.caches = load.caches }
-        let faults = self.steps.results.filter {
-            $0.step.isFault || $0.step.table?.action == .corrupt
-        }
-        snapshot.faultAt = faults.compactMap(\.begunAt).min() ?? self.manualFaultAt
-        guard self.events.firstRequest != nil else { return snapshot }
-        snapshot.unserved =
-            self.regionsFailingCustomers ?? self.live.failingRegions(at: self.loop.now)
-        snapshot.waiting = self.live.stalledRequestCount(at: self.loop.now)
-        return snapshot
-    }
-
     /// Turns Ctrl-C into an orderly end, until the caller cancels the result.
     func handleSignals() -> [SignalSubscription] {
         InheritedProcessState.stopSignals.compactMap { number in
@@ -189,6 +177,7 @@ import UserText
     }
 
     private func handleInterrupt() {
+        self.changes.notify()
         guard !self.isHolding else {
             self.isHolding = false
             return self.progress.log("healing faults and writing the report")
@@ -258,6 +247,7 @@ import UserText
 
     private func startTraffic() throws(ClusterError) {
         self.live = LiveTrafficMonitor(self.cluster.records[0], since: self.loop.now)
+        self.historyBusyAt = self.loop.now
         switch self.plan.traffic {
         case .program(let line):
             self.progress.log("program: \(line)")
@@ -386,6 +376,7 @@ import UserText
         MainLoop.startTask {
             await work()
             self.inFlight -= 1
+            self.changes.notify()
         }
     }
 
@@ -428,7 +419,7 @@ import UserText
             else {
                 return
             }
-            await self.sleepAndPollTraffic()
+            await self.sleepAndPollTraffic(until: self.steps.nextFaultCheck)
         }
     }
 
@@ -571,19 +562,5 @@ import UserText
             await self.sleepAndPollTraffic(until: time)
         }
         return !self.isInterrupted
-    }
-
-    /// Sleeps briefly, then reads new traffic and reports progress.
-    func sleepAndPollTraffic(until time: Nanoseconds = .max) async {
-        let rest = time == .max ? 100 : min(100, (time - min(time, self.loop.now)) / 1_000_000 + 1)
-        await self.loop.sleep(milliseconds: rest)
-        if self.events.programEndedAt == nil, self.program?.end != nil {
-            self.events.programEndedAt = self.loop.now
-        }
-        self.live.poll()
-        let now = self.loop.now
-        self.progress.logTraffic(at: now - min(now, self.origin)) {
-            self.live.readAndResetCounts(at: self.loop.now)
-        }
     }
 }

@@ -4,6 +4,7 @@ import EventLoop
 import ExperimentMetrics
 import Primitives
 import ServiceRouting
+import Services
 import TemporaryClusters
 
 /// One failover or failback by the operator.
@@ -32,6 +33,12 @@ struct OperatorAction: Sendable {
     private var isActing = false
     private var isMonitoring = true
     private var isStopped = false
+    /// Whether the latest check found no call and no incident that could lead to a failover.
+    private var isCalm = false
+    /// The time before which the faults that hold up a failback are not checked again.
+    private var faultCheckAt: Nanoseconds = 0
+    /// Notified when an action ends, and when the operator stops.
+    private let changes: ChangeNotifier
 
     private static let runbookTimeout: Nanoseconds = .seconds(300)
 
@@ -39,14 +46,30 @@ struct OperatorAction: Sendable {
         self.settings = settings
         self.router = router
         self.run = run
+        self.changes = ChangeNotifier(on: run.loop)
         MainLoop.startTask {
             while !self.isStopped {
+                let hadWork = self.hasWork
                 await self.failOverIfDue()
                 await self.failBackIfDue()
-                await run.loop.sleep(milliseconds: 100)
+                if !self.hasWork, hadWork { run.changes.notify() }
+                if !self.isStopped { await self.changes.wait(until: self.nextCheck) }
             }
             self.isMonitoring = false
         }
+    }
+
+    /// The time of the next check.
+    ///
+    /// The alarm sees each call for a second, and dates an incident from the start of its calls. A
+    /// slow check therefore delays no failover whose own delay is long enough.
+    private var nextCheck: Nanoseconds {
+        let loop = self.run.loop
+        let soon = loop.nextTick(every: ExperimentRun.pollInterval)
+        guard self.isCalm, self.settings.failover.after >= ClientAttempt.timeout + .seconds(1)
+        else { return soon }
+        let later = loop.nextTick(every: .milliseconds(500))
+        return self.failbacks.isEmpty ? later : min(later, max(soon, self.faultCheckAt))
     }
 
     /// Whether a runbook is running, or a failback is still to come.
@@ -54,6 +77,7 @@ struct OperatorAction: Sendable {
 
     func stop() async {
         self.isStopped = true
+        self.changes.notify()
         while self.isMonitoring { await self.run.loop.sleep(milliseconds: 10) }
         for runbook in self.runbooks { await runbook.stop() }
     }
@@ -62,7 +86,12 @@ struct OperatorAction: Sendable {
 
     private func failOverIfDue() async {
         let now = self.run.loop.now
-        self.alarm.update(with: self.run.recentCalls(since: now - min(now, .seconds(1))) ?? [])
+        let since = now - min(now, .seconds(1))
+        self.isCalm =
+            !self.alarm.hasIncident(outside: self.evacuated)
+            && !self.run.hasDoubtfulCall(since: since)
+        guard !self.isCalm else { return }
+        self.alarm.update(with: self.run.recentCalls(since: since) ?? [])
         for region in self.alarm.regions(failingSince: now - min(now, self.settings.failover.after))
         {
             let open = self.router.status.regions.filter {
@@ -80,10 +109,11 @@ struct OperatorAction: Sendable {
         self.failbacks.removeAll {
             self.run.steps.lostRegions.contains($0) || !self.evacuated.contains($0)
         }
-        guard let region = self.failbacks.first, let failback = self.settings.failback else {
-            return
-        }
+        guard let region = self.failbacks.first, let failback = self.settings.failback,
+            self.run.loop.now >= self.faultCheckAt
+        else { return }
         let hasFaults = await self.run.steps.hasActiveFaults { _ in true }
+        self.faultCheckAt = hasFaults ? self.run.steps.nextFaultCheck : 0
         self.healedAt = hasFaults ? nil : self.healedAt ?? self.run.loop.now
         guard let healedAt = self.healedAt, self.run.loop.now >= healedAt + failback.after else {
             return
@@ -93,13 +123,17 @@ struct OperatorAction: Sendable {
 
     /// Fails over or back at once, and returns the outcome for a scenario's step.
     func switchRegion(_ region: String, isOn: Bool) async -> String {
-        while self.isActing { await self.run.loop.sleep(milliseconds: 10) }
+        while self.isActing { await self.changes.wait(until: self.run.loop.now + .seconds(1)) }
         guard self.evacuated.contains(region) == isOn else { return "the operator had done it" }
         if isOn, self.settings.failover.command != nil, self.settings.failback == nil {
             return "skipped, because the operator's runbook has no failback"
         }
         self.isActing = true
-        defer { self.isActing = false }
+        defer {
+            self.isActing = false
+            self.changes.notify()
+            self.run.changes.notify()
+        }
         self.evacuated.formSymmetricDifference([region])
         self.run.progress.log("operator: failing \(isOn ? "back to" : "over from") \(region)")
         var action = OperatorAction(region: region, isFailback: isOn, startedAt: self.run.loop.now)
@@ -124,7 +158,7 @@ struct OperatorAction: Sendable {
         self.runbooks.append(runbook)
         let deadline = self.run.loop.now + Self.runbookTimeout
         while runbook.end == nil, self.run.loop.now < deadline, !self.run.isInterrupted {
-            await self.run.loop.sleep(milliseconds: 20)
+            await runbook.awaitChange()
         }
         let end = runbook.end
         if end == nil { await runbook.stop() }

@@ -18,7 +18,8 @@ struct LiveTrafficMonitor {
 
     private let path: String
     private var reader = HistoryReader()
-    private var position = 0
+    /// The number of bytes that have been read or skipped.
+    private(set) var position = 0
     private var classifier = ResponseClassifier()
     /// By id: where and when a request began.
     private var open: [UInt64: (region: RegionRank, time: HistoryTime)] = [:]

@@ -11,14 +11,15 @@ import UserText
 
 /// Publishes an experiment's expectations and their current values to the dashboard.
 ///
-/// It computes the report's metrics repeatedly from the history so far.
+/// It computes the report's metrics from the history so far, on a ``MeasurementSchedule``.
 @MainLoop final class LiveVerdictPublisher {
     enum State: String { case preparing, running, settling }
 
     /// The run's state that the history does not contain.
     struct RunSnapshot: Sendable {
         var state = State.preparing
-        var events = ExperimentRunEvents()
+        /// A number that changes whenever a step begins or ends, and when the faults are healed.
+        var phase = 0
         /// The start of the first fault, on the reference clock.
         var faultAt: Nanoseconds?
         /// The regions whose requests are failing; nil before the first request.
@@ -34,6 +35,7 @@ import UserText
     /// `lose-a-region-3`.
     private let run: String
     private let loop: EventLoop
+    private let takeEvents: () -> ExperimentRunEvents
     private let takeSnapshot: () -> RunSnapshot
     /// Returns the generated load's attempts so far; nil for a program.
     private let attempts: () -> [ClientAttempt]?
@@ -46,6 +48,8 @@ import UserText
     private(set) var measurementCost: Nanoseconds = 0
     /// Called if another run is already publishing to the dashboard.
     var onRejection: () -> Void = {}
+    /// Called when ``isDowntimeExceeded`` becomes true.
+    var onDowntimeExceeded: () -> Void = {}
     private var lines: [ExpectationStatus]
     /// Whether the experiment has limits on downtime, and all of them have been exceeded.
     private(set) var isDowntimeExceeded = false
@@ -63,6 +67,7 @@ import UserText
         of directory: RunDirectory,
         on loop: EventLoop,
         attempts: @escaping () -> [ClientAttempt]?,
+        takeEvents: @escaping () -> ExperimentRunEvents,
         takeSnapshot: @escaping () -> RunSnapshot
     ) {
         self.plan = plan
@@ -70,6 +75,7 @@ import UserText
         self.previous = directory.previous?.report?.expectations ?? []
         self.run = directory.folder
         self.loop = loop
+        self.takeEvents = takeEvents
         self.takeSnapshot = takeSnapshot
         self.attempts = attempts
         self.lines = []
@@ -78,7 +84,7 @@ import UserText
 
     func startPublishing() {
         MainLoop.startTask {
-            var updatedAt: Nanoseconds = 0
+            var schedule = MeasurementSchedule(share: self.share, backsOff: !self.plan.isHeld)
             while !self.isOver {
                 self.isBusy = true
                 var latest = self.takeSnapshot()
@@ -86,16 +92,17 @@ import UserText
                 let isUrgent =
                     self.plan.healsAtLimit && !self.isDowntimeExceeded
                     && latest.unserved?.isEmpty == false
-                let isDue =
-                    updatedAt == 0 || self.loop.now > updatedAt + self.share * self.measurementCost
+                let now = self.loop.now
+                schedule.observe(phase: latest.phase, unserved: latest.unserved ?? [], at: now)
+                let isDue = schedule.isDue(at: now, cost: self.measurementCost)
                 if latest.faultAt != nil, isUrgent || isDue && !self.isMeasuring {
-                    await self.updateExpectations(latest.events)
-                    updatedAt = self.loop.now
+                    await self.updateExpectations(self.takeEvents())
+                    schedule.measuredAt = self.loop.now
                     latest = self.takeSnapshot()
                 }
                 if !self.isOver { await self.publish(latest, state: latest.state.rawValue) }
                 self.isBusy = false
-                await self.loop.sleep(milliseconds: Self.interval / 1_000_000)
+                await self.loop.sleep(until: self.loop.nextTick(every: Self.interval))
             }
         }
     }
@@ -169,6 +176,7 @@ import UserText
         }
         self.isDowntimeExceeded =
             !limits.isEmpty && limits.allSatisfy { $0.isPermanentlyViolated(by: $1) }
+        if self.isDowntimeExceeded { self.onDowntimeExceeded() }
     }
 
     /// Describes an expectation, which counts as failed early only if it can no longer pass.

@@ -1,6 +1,7 @@
 public import CommandKit
 public import EventLoop
 import OperatingSystem
+import Services
 import TemporaryClusters
 public import Topology
 
@@ -49,6 +50,11 @@ public import Topology
     private(set) var outcome = ProgramOutcome()
     private var hasOutcome = false
     private let exitState = ExitState()
+    /// Called when the program has ended.
+    var onExit: () -> Void = {}
+    /// Notified at the exit, and at the supervisor's last report.
+    private let changes: ChangeNotifier
+    private var reports: ReadabilityMonitor?
     /// Kills the process group if this process is killed; nil once the group is empty.
     private var watchdog: ChildProcess?
     private var timer: LoopTimer?
@@ -57,9 +63,12 @@ public import Topology
     private final class ExitState {
         var end: ExitReason?
         var wasSignalled = false
+        /// Called once, at the first exit that is recorded.
+        var onExit: (() -> Void)?
 
         func recordExit(_ end: ExitReason) {
             self.end = self.end ?? (self.wasSignalled && end.isTermination ? .stopped : end)
+            self.onExit.take()?()
         }
     }
 
@@ -108,7 +117,7 @@ public import Topology
                 hint: "Name a program on the PATH, or a file: -- ./test.sh"
             )
         }
-        self.loop = loop
+        (self.loop, self.changes) = (loop, ChangeNotifier(on: loop))
         let started = self.channel?.receive(isBlocking: true).flatMap { Int32($0.value) }
         self.pid = started ?? self.process.pid
         // The watchdog's input closes when this process exits for any reason.
@@ -120,9 +129,21 @@ public import Topology
             kill -KILL -\(self.pid)
             """
         self.watchdog = try? loop.spawn(ChildProcess.Command("/bin/sh", ["-c", script])) { _, _ in }
-        self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) {
-            self.releaseProcessGroupIfEmpty()
+        self.watchForExit()
+    }
+
+    private func watchForExit() {
+        self.exitState.onExit = {
+            self.changes.notify()
+            self.onExit()
+            guard self.isGroupAlive else { return }
+            // No event reports that the background processes of the group have ended.
+            self.timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: 1_000_000_000)
+            { self.releaseProcessGroupIfEmpty() }
         }
+        guard let channel = self.channel else { return }
+        // Without the monitor, the waits still read the reports once a second.
+        self.reports = try? self.loop.onReadable(channel.socket) { self.receiveReports() }
     }
 
     /// Puts a supervisor in front of a command; the caller closes `command.shared`.
@@ -142,6 +163,12 @@ public import Topology
 
     private func receiveReports() {
         guard let channel = self.channel, !self.hasOutcome else { return }
+        defer {
+            if self.hasOutcome {
+                self.reports.take()?.close()
+                self.changes.notify()
+            }
+        }
         while let (kind, value) = channel.receive() {
             let end = Int32(value).map(ExitReason.init(waitStatus:))
             switch kind {
@@ -166,7 +193,7 @@ public import Topology
         let now = self.loop.now
         self.channel?.send(.stop, Double(now - min(now, firstStepAt)) / 1e9)
         while self.channel != nil, !self.hasOutcome {
-            await self.loop.sleep(milliseconds: 20)
+            await self.awaitChange()
             self.receiveReports()
         }
         self.signalProcessGroup(SIGKILL)
@@ -206,8 +233,13 @@ public import Topology
     public func waitForExit() async -> ExitReason {
         while true {
             if let end = self.end { return end }
-            await self.loop.sleep(milliseconds: 20)
+            await self.awaitChange()
         }
+    }
+
+    /// Waits for the exit, at most until the next whole second.
+    func awaitChange() async {
+        await self.changes.wait(until: self.loop.nextTick(every: 1_000_000_000))
     }
 
     /// Releases the process group once it is empty, because its id may be reused.
@@ -237,8 +269,7 @@ public import Topology
     func interrupt() async {
         guard self.end == nil else { return }
         self.signalProcessGroup(SIGINT)
-        let deadline = self.loop.now + 3_000_000_000
-        while self.end == nil, self.loop.now < deadline { await self.loop.sleep(milliseconds: 20) }
+        await self.changes.wait(atMost: 3_000_000_000) { self.end != nil }
     }
 
     /// Sends SIGTERM to the process group, and SIGKILL after ten seconds.
@@ -253,6 +284,6 @@ public import Topology
         }
         self.signalProcessGroup(SIGKILL)
         self.releaseProcessGroup()
-        if self.end == nil { self.exitState.end = .stopped }
+        if self.end == nil { self.exitState.recordExit(.stopped) }
     }
 }

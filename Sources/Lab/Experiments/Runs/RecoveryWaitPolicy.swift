@@ -48,6 +48,18 @@ struct RecoveryWaitPolicy: Sendable {
         max(.milliseconds(500), min(cost, .seconds(2)), min(20 * cost, self.routerDelay / 20))
     }
 
+    /// Whether the router's calls alone show that the wait for the failback goes on.
+    ///
+    /// `absent` are the regions that awaited their failback in the latest measurement, and `calls`
+    /// those that began since shortly before it.
+    func isFailbackPending(in absent: [String], calls: ArraySlice<RoutedCall>, at now: Nanoseconds)
+        -> Bool
+    {
+        self.mayFailBack && now < self.start + Self.failbackMax
+            && absent.contains { region in !calls.contains { $0.region == region } }
+            && calls.reversed().contains { $0.isPlainSuccess && $0.span.until + Self.least > now }
+    }
+
     /// Returns what the run is still waiting for; nil if it can end.
     func reasonToWait(_ measures: RunMeasurements, at now: Nanoseconds) -> String? {
         let down = self.subjects.flatMap(measures.measureDowntimes).compactMap(\.unfinished)

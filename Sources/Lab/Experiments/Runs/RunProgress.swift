@@ -44,9 +44,12 @@ import Primitives
         )
     }
 
+    /// The time, counted from the first request, from which the next rates are printed.
+    var nextTrafficLog: Nanoseconds { self.lastTrafficLog + Self.trafficLogInterval }
+
     /// Prints each region's request rate and failures, every few seconds.
     func logTraffic(at time: Nanoseconds, _ regions: () -> [LiveTrafficMonitor.RegionCounts]) {
-        guard time >= self.lastTrafficLog + Self.trafficLogInterval else { return }
+        guard time >= self.nextTrafficLog else { return }
         let seconds = max(1, (time - self.lastTrafficLog) / 1_000_000_000)
         self.lastTrafficLog = time
         let texts = regions().map { region in

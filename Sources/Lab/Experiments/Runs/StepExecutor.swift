@@ -4,6 +4,7 @@ import EventLoop
 import FaultModel
 import JSON
 import Primitives
+import Services
 import TemporaryClusters
 
 /// Executes the steps of a run and heals their faults.
@@ -27,12 +28,18 @@ import TemporaryClusters
     /// The reason that the cluster stopped responding, if it has.
     private(set) var clusterFailure: String?
 
+    /// The time at which to repeat ``hasActiveFaults(including:)``, as of its latest call.
+    ///
+    /// A timed fault needs only one check a second before its end, in case it is healed early.
+    private(set) var nextFaultCheck: Nanoseconds = 0
+
     /// The generated load; nil if a program supplies the traffic.
     var load: LoadGenerator?
     /// The operator, who also executes the steps that switch a region.
     var failoverOperator: FailoverOperator?
 
     private static let silentMax = 5
+    private static let faultCheckInterval: Nanoseconds = .milliseconds(100)
     /// How long a fault that the run heals itself would outlast a run that is killed.
     private static let graceMilliseconds: UInt64 = 10_000
     nonisolated static let noLoadMessage =
@@ -243,11 +250,18 @@ import TemporaryClusters
                 timeoutMilliseconds: 5_000
             )
             self.silentCount = 0
-            return list.faults.contains {
+            let active = list.faults.filter {
                 self.faults.contains($0.id)
                     || self.cluster.isOwn && !self.isRegionLoss($0) && counts($0)
             }
+            let rest = Nanoseconds.milliseconds(active.compactMap(\.remainingMs).max() ?? 0)
+            self.nextFaultCheck = max(
+                self.loop.now + Self.faultCheckInterval,
+                min(self.loop.now + rest, self.loop.nextTick(every: .seconds(1)))
+            )
+            return !active.isEmpty
         } catch {
+            self.nextFaultCheck = self.loop.now + Self.faultCheckInterval
             self.silentCount += 1
             guard self.silentCount >= Self.silentMax || self.cluster.isGone else { return true }
             self.clusterFailure = "the cluster stopped: \(error.message)"

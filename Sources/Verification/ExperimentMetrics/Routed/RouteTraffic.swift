@@ -210,9 +210,33 @@ struct RouteTraffic: Sendable {
     }
 }
 
+extension RoutedCall {
+    /// Whether the call was served in time, whatever its route usually returns.
+    public var isPlainSuccess: Bool {
+        self.outcome == .responded && self.status ?? 500 < 300
+            && self.span.length <= ClientAttempt.timeout
+            && self.reply?.result ?? .expected == .expected
+    }
+
+    fileprivate func isRecent(since time: HistoryTime, now: HistoryTime) -> Bool {
+        self.outcome == .open
+            ? self.span.from + ClientAttempt.timeout < now : self.span.until >= time
+    }
+}
+
 extension RoutedCallLog {
     private static let sampleMax = 500
     private static let recentMax = 20_000
+
+    /// Whether any call of ``recentCalls(since:now:faultAt:)`` may have failed.
+    ///
+    /// This needs no routes, so it is much cheaper than judging the calls.
+    public func hasDoubtfulCall(since time: HistoryTime, now: HistoryTime) -> Bool {
+        let later = self.calls.dropFirst(Self.sampleMax).suffix(Self.recentMax)
+        return [self.calls.prefix(Self.sampleMax), later].contains { calls in
+            calls.contains { $0.isRecent(since: time, now: now) && !$0.isPlainSuccess }
+        }
+    }
 
     /// Returns the calls that are overdue or that ended at or after `time`, with their results.
     ///
@@ -220,10 +244,7 @@ extension RoutedCallLog {
     public func recentCalls(since time: HistoryTime, now: HistoryTime, faultAt: HistoryTime?)
         -> [(call: RoutedCall, route: String, isServed: Bool)]
     {
-        let isRecent = { (call: RoutedCall) in
-            call.outcome == .open
-                ? call.span.from + ClientAttempt.timeout < now : call.span.until >= time
-        }
+        let isRecent = { (call: RoutedCall) in call.isRecent(since: time, now: now) }
         let later = self.calls.dropFirst(Self.sampleMax).suffix(Self.recentMax).filter(isRecent)
         var sample = Array(self.calls.prefix(Self.sampleMax) + later.suffix(Self.sampleMax))
         for index in sample.indices where sample[index].outcome == .open {
