@@ -52,8 +52,11 @@ import TemporaryClusters
     }
 
     /// Returns the port of an endpoint whose requests the history records as `name@region`.
-    func openEndpoint(for name: String, in region: String) async throws(ClusterError) -> UInt16 {
+    func openEndpoint(for name: String, in region: String, tableRegions: [String: [String]])
+        async throws(ClusterError) -> UInt16
+    {
         var caller = GatewayAPI.Caller()
+        caller.tableRegions = tableRegions.isEmpty ? nil : tableRegions
         (caller.run, caller.service, caller.region) = (self.run, name, region)
         let port = try await self.open(caller)
         caller.port = port

@@ -98,7 +98,11 @@ extension YAMLConfigReader {
         if let node = fields["template-parameters"] {
             let key = "template-parameters"
             for entry in self.readFields(node, of: key, known: regions)?.entries ?? [] {
-                settings.parameters[entry.key] = self.readVariables(entry.value, of: entry.key)
+                settings.parameters[entry.key] = self.readVariables(
+                    entry.value,
+                    of: entry.key,
+                    allowsAddresses: true
+                )
             }
         }
         settings.eventSource = fields["event-source"].flatMap { self.readEventSource($0) }

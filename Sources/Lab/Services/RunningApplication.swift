@@ -93,10 +93,14 @@ public import Topology
     }
 
     /// Returns the port of an endpoint whose requests the history records as `name@region`.
-    public func openEndpoint(for name: String, in region: String) async throws(ClusterError)
+    public func openEndpoint(
+        for name: String,
+        in region: String,
+        tableRegions: [String: [String]] = [:]
+    ) async throws(ClusterError)
         -> UInt16
     {
-        try await self.registration.openEndpoint(for: name, in: region)
+        try await self.registration.openEndpoint(for: name, in: region, tableRegions: tableRegions)
     }
 
     // MARK: Starting

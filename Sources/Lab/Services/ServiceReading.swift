@@ -127,7 +127,13 @@ extension YAMLConfigReader {
     }
 
     /// Reads a mapping from names of environment variables to their values.
-    public mutating func readVariables(_ node: YAMLNode?, of key: String) -> [String: String] {
+    ///
+    /// With `allowsAddresses`, a name can also be the address of a value in a template.
+    public mutating func readVariables(
+        _ node: YAMLNode?,
+        of key: String,
+        allowsAddresses: Bool = false
+    ) -> [String: String] {
         guard let node, let entries = self.readEntries(node, of: key, under: " under \(key)") else {
             return [:]
         }
@@ -138,7 +144,7 @@ extension YAMLConfigReader {
         var variables: [String: String] = [:]
         for entry in entries.prefix(countMax) {
             let name = "\(Self.quoted(entry.key)) under \(key)"
-            if !VariableText.isName(entry.key) {
+            if !VariableText.isName(entry.key), !(allowsAddresses && entry.key.contains(".")) {
                 self.reportError(
                     line: entry.line,
                     "\(name) cannot be an environment variable; use letters, digits and _"

@@ -20,6 +20,8 @@ public struct StackTemplate {
     public private(set) var omissions: [String] = []
     /// The other regions in which the file has resources.
     public private(set) var otherRegions: Set<String> = []
+    /// The only regions in which a function's role allows a table, by logical ID and table.
+    public private(set) var tableRegions: [String: [String: [String]]] = [:]
     private var evaluator: TemplateEvaluator
 
     /// Opens a template, or the stacks of a `cdk.out` folder that can be in the region.
@@ -62,6 +64,7 @@ public struct StackTemplate {
             )
             root = try plan.translate(path: stack.path)
             (self.omissions, self.otherRegions) = (plan.omissions, plan.otherRegions)
+            self.tableRegions = plan.tableRegions
             reader.functions.unknownValues = plan.unknownValues
         } else {
             self.omissions =

@@ -121,10 +121,9 @@ struct TerraformFile {
         return configured.first { $0.key == key }?.value
     }
 
-    /// Whether a planned mapping lacks a member because that is unknown until apply.
-    func hasUnknownMember(_ path: [String], of resource: Resource) -> Bool {
-        let node = path.reduce(self.unknowns[resource.id]) { ($0?.elements.first ?? $0)?[$1] }
-        return node?.entries.contains { $0.value.text == "true" } == true
+    /// Returns an attribute's structure, with `true` for each part that is unknown until apply.
+    func unknownParts(_ path: [String], of resource: Resource) -> YAMLNode? {
+        path.reduce(self.unknowns[resource.id]) { ($0?.elements.first ?? $0)?[$1] }
     }
 
     /// Returns the indexes of the tables with a name, an ARN or an address.

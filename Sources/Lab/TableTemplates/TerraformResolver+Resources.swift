@@ -16,6 +16,7 @@ extension TerraformResolver {
         "aws_scheduler_schedule": ("name", "scheduler", "schedule/default/"),
         "aws_secretsmanager_secret": ("name", "secretsmanager", "secret:"),
         "aws_ssm_parameter": ("name", "ssm", "parameter/"),
+        "aws_iam_role": ("name", "iam", "role/"), "aws_iam_policy": ("name", "iam", "policy/"),
     ]
     /// The attributes whose value is the `Ref` of the translated resource.
     private static let referenceAttributes: [String: Set<String>] = [
@@ -56,13 +57,26 @@ extension TerraformResolver {
         }
     }
 
+    /// Replaces the URL of a queue or the ARN of a topic that a plan builds from an account's ID.
+    private func localizeAddress(_ text: String) -> String? {
+        let parts = text.split { ":/".contains($0) }
+        let isQueue = parts.count == 4 && parts[1] == "sqs.\(self.region).amazonaws.com"
+        let isTopic = parts.count == 6 && parts[2] == "sns" && parts[3] == self.region
+        guard isQueue || isTopic, let name = parts.last.map(String.init) else { return nil }
+        let found = self.file.others.first {
+            $0.type == (isQueue ? "aws_sqs_queue" : "aws_sns_topic") && self.name(of: $0) == name
+                && self.region(of: $0) == self.region
+        }
+        return found.map { self.makeReference($0.id) }
+    }
+
     /// Replaces an ID, an ARN or a URL from a state with the one that its resource has here.
     func localize(_ text: String, isLink: Bool) -> String {
-        guard isLink || text.hasPrefix("arn:") || text.hasPrefix("https://"),
-            let found = self.identifiers[text],
+        guard isLink || text.hasPrefix("arn:") || text.hasPrefix("http") else { return text }
+        guard let found = self.identifiers[text],
             let match = found.first(where: { self.region(of: $0.resource) == self.region })
                 ?? found.first
-        else { return text }
+        else { return self.localizeAddress(text) ?? text }
         return self.attribute(match.attribute, of: match.resource, isLink: true).text ?? text
     }
 
@@ -90,7 +104,14 @@ extension TerraformResolver {
         else { return nil }
         if let constant = planned["constant_value"] { return constant.text }
         let module = provider["module_address"]?.text.map(Address.init) ?? Address()
-        let values = self.evaluateReferences(of: planned, in: Scope(module: module, isLink: true))
+        let scope = Scope(module: module, isLink: true)
+        let path = TerraformSources.regionPath(ofProvider: provider["alias"]?.text ?? "")
+        if let source = self.sources.findExpression(path, in: module.names),
+            let region = self.knownText(self.evaluate(source, in: scope))
+        {
+            return region
+        }
+        let values = self.evaluateReferences(of: planned, in: scope)
         // The variable may only be a part of the expression, such as its condition.
         guard values.count == 1, let text = self.knownText(values[0]),
             text.last?.isNumber == true, text.split(separator: "-").count >= 3
@@ -157,6 +178,11 @@ extension TerraformResolver {
                 return .text(self.makeReference(resource.id + ".RootResourceId"))
             }
         }
+        if type == "aws_iam_policy_document", attribute.hasSuffix("json"),
+            resource.values[attribute]?.text == nil
+        {
+            return self.encodePolicyDocument(resource)
+        }
         if type == "aws_lambda_alias", attribute.hasSuffix("arn") {
             return self.argument(["function_name"], of: resource, isLink: true)
         }
@@ -173,6 +199,7 @@ extension TerraformResolver {
         if attribute == kind.key || attribute == "id" && !hasOwnID { return .text(name) }
         guard let region else { return nil }
         func makeARN(in region: String) -> String {
+            let region = kind.service == "iam" ? "" : region
             let place = type == "aws_s3_bucket" ? ":" : "\(region):\(EmulatedAccount.id)"
             return "arn:aws:\(kind.service):\(place):\(kind.prefix)\(name.drop { $0 == "/" })"
         }
@@ -189,13 +216,16 @@ extension TerraformResolver {
             return .text("https://sqs.\(region).amazonaws.com/\(EmulatedAccount.id)/\(name)")
         case ("aws_dynamodb_table", "stream_arn"): return .text(arn + "/stream/1")
         case ("aws_dynamodb_table", "replica"):
+            guard case .list(let replicas) = self.argument(["replica"], of: resource, isLink: false)
+            else { return nil }
             return .list(
-                (resource.values["replica"]?.elements ?? []).map { replica in
-                    let region = replica["region_name"]?.text ?? ""
-                    return .map([
-                        "region_name": .text(region), "arn": .text(makeARN(in: region)),
-                        "stream_arn": .text(makeARN(in: region) + "/stream/1"),
-                    ])
+                replicas.map { replica in
+                    guard case .map(var members) = replica,
+                        let region = members["region_name"]?.text
+                    else { return .unknown }
+                    members["arn"] = .text(makeARN(in: region))
+                    members["stream_arn"] = .text(makeARN(in: region) + "/stream/1")
+                    return .map(members)
                 }
             )
         case (_, "arn"), (_, "id"): return .text(arn)

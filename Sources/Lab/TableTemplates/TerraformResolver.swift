@@ -1,5 +1,3 @@
-import JSON
-import UserText
 import YAML
 
 /// Finds the values that a plan leaves unknown until apply.
@@ -27,14 +25,41 @@ final class TerraformResolver {
             }
         }
 
+        var bool: Bool? { self.text.flatMap(Bool.init) }
         var isUnknown: Bool { if case .unknown = self { true } else { false } }
+
+        var isInstance: Bool {
+            switch self {
+            case .resource, .module: true
+            default: false
+            }
+        }
 
         init(_ node: YAMLNode) {
             switch node.content {
-            case .scalar(let text): self = node.isNull ? .null : .text(text)
+            case .scalar(let text):
+                let isLiteral = !node.isQuoted && (Bool(text) != nil || Double(text) != nil)
+                self = node.isNull ? .null : isLiteral ? .literal(text) : .text(text)
             case .sequence(let elements): self = .list(elements.map(Value.init))
             case .mapping(let entries):
                 self = .map(Dictionary(entries.map { ($0.key, Value($0.value)) }) { $1 })
+            }
+        }
+
+        /// Adds the members that a plan omits because they are unknown until apply.
+        func marking(_ unknown: YAMLNode?) -> Value {
+            guard let unknown else { return self }
+            switch self {
+            case .list(let elements) where elements.count == unknown.elements.count:
+                return .list(zip(elements, unknown.elements).map { $0.marking($1) })
+            case .map(var members):
+                for entry in unknown.entries {
+                    members[entry.key] =
+                        entry.value.text == "true"
+                        ? .unknown : members[entry.key]?.marking(entry.value)
+                }
+                return .map(members)
+            default: return self
             }
         }
     }
@@ -49,6 +74,8 @@ final class TerraformResolver {
         var isLink: Bool
         /// The variables of `templatefile`.
         var names: [String: Value]?
+        /// The keys and elements of the loops around the expression.
+        var loopNames: [String: Value] = [:]
     }
 
     let file: TerraformFile
@@ -59,6 +86,8 @@ final class TerraformResolver {
     /// The names that ``makeReference(_:)`` has encoded, and the index of each.
     var references: (names: [String], indexes: [String: Int]) = ([], [:])
     var regions: [String: String?] = [:]
+    /// The policies and attachments of each role; those of an unknown role are under nil.
+    lazy var roleParts = self.groupPartsByRole()
     /// The resources by each ID, ARN and URL that a state has for them.
     var identifiers: [String: [(resource: Resource, attribute: String)]] = [:]
     /// The instances of each resource, by its module's instance and its own type and name.
@@ -67,7 +96,7 @@ final class TerraformResolver {
     private var moduleKeys: [Address: Set<String>] = [:]
     private var depth = 0
     /// The remaining work, in about one unit per byte; values can grow exponentially.
-    private(set) var budget = 64 << 20
+    var budget = 64 << 20
 
     private static let depthMax = 64
 
@@ -118,15 +147,41 @@ final class TerraformResolver {
         }
         // A plan omits an unknown attribute or member, and has null for an unknown element.
         let isPartial = node?.elements.contains(where: \.isNull) == true
-        if let node, !isPartial, !self.file.hasUnknownMember(path, of: resource) {
-            return Value(node)
+        let unknown = self.file.unknownParts(path, of: resource)
+        if let node, !isPartial,
+            unknown?.entries.contains(where: { $0.value.text == "true" }) != true
+        {
+            return Value(node).marking(unknown)
         }
-        let module = address.module
-        let block = address.names.dropFirst(module.names.count)
-        let source = (block.count == 2 ? ["resource"] : []) + block + path
-        let scope = Scope(module: module, owner: address, isLink: isLink)
-        let value = self.evaluate(source, planned: planned, in: scope)
+        let scope = Scope(module: address.module, owner: address, isLink: isLink)
+        let value = self.evaluate(Self.sourcePath(of: address) + path, planned: planned, in: scope)
         return value ?? (node == nil ? .null : .unknown)
+    }
+
+    /// Returns one argument of each of a resource's nested blocks of a type.
+    func arguments(_ name: String, ofBlocks type: String, in resource: Resource) -> [Value] {
+        let (address, blocks) = (Address(resource.id), resource.values[type]?.elements)
+        let known = (blocks ?? []).compactMap { $0[name] }.filter {
+            !$0.elements.contains(where: \.isNull)
+        }
+        if known.count == blocks?.count { return known.map(Value.init) }
+        let module = address.module
+        let source = Self.sourcePath(of: address) + [type]
+        let planned = self.file.blocks[address.names]?["expressions"]?[type]?.elements ?? []
+        // A plan's configuration omits dynamic blocks.
+        guard planned.count == blocks?.count ?? planned.count,
+            self.sources.findExpression(source + ["for_each"], in: module.names) == nil
+        else { return [.unknown] }
+        let scope = Scope(module: module, owner: address, isLink: false)
+        return planned.enumerated().map { index, block in
+            self.evaluate(source + ["#\(index)", name], planned: block[name], in: scope) ?? .null
+        }
+    }
+
+    /// Returns the type and the labels of the block of a resource, a data source or a module call.
+    private static func sourcePath(of address: Address) -> [String] {
+        let block = Array(address.names.dropFirst(address.module.names.count))
+        return (block.count == 2 && block[0] != "module" ? ["resource"] : []) + block
     }
 
     /// Evaluates an attribute of the source, or else its form in the plan; nil if it has neither.
@@ -187,8 +242,13 @@ final class TerraformResolver {
             case .unsupported: return .unknown
             case .text(let text): return .text(text)
             case .name(let name):
-                if name == "true" || name == "false" || Int(name) != nil { return .literal(name) }
-                return name == "null" ? .null : scope.names?[name] ?? .unknown
+                if name == "true" || name == "false"
+                    || name.last?.isNumber == true && Double(name) != nil
+                {
+                    return .literal(name)
+                }
+                return name == "null"
+                    ? .null : scope.loopNames[name] ?? scope.names?[name] ?? .unknown
             case .member(let base, let key):
                 guard let key = self.evaluate(key, in: scope).text else { return .unknown }
                 return self.evaluateName(base, key, in: scope)
@@ -206,6 +266,10 @@ final class TerraformResolver {
                     map[key] = self.evaluate(member.value, in: scope)
                 }
                 return .map(map)
+            case .call("try", let choices):
+                return choices.first { !self.isAbsent($0, in: scope) }
+                    .map { self.evaluate($0, in: scope) } ?? .unknown
+            case .loop(let loop): return self.evaluate(loop, in: scope)
             case .call(let name, let arguments):
                 return self.call(name, arguments.map { self.evaluate($0, in: scope) }, in: scope)
             }
@@ -220,10 +284,12 @@ final class TerraformResolver {
         if case .member(.name("data"), .text(let type)) = base {
             return self.findInstances(scope.module.appending(["data", type, name]))
         }
-        guard case .name(let kind) = base else { return nil }
+        guard case .name(let kind) = base, scope.loopNames[kind] == nil else { return nil }
         let module = scope.module
         switch kind {
-        case "var": return self.evaluateVariable(name, in: scope)
+        case "var":
+            let type = self.sources.findExpression(["variable", name, "type"], in: module.names)
+            return self.convert(self.evaluateVariable(name, in: scope), to: type)
         case "local":
             let inner = Scope(module: module, isLink: scope.isLink)
             return self.evaluate(["locals", name], planned: nil, in: inner) ?? .unknown
@@ -233,10 +299,8 @@ final class TerraformResolver {
         case "each", "count":
             guard let owner = scope.owner, let key = owner.keys.last else { return .unknown }
             guard name == "value" else { return kind == "count" ? .literal(key) : .text(key) }
-            let block = Array(owner.names.dropFirst(module.names.count))
             let all = self.evaluate(
-                (block.count == 2 && block[0] != "module" ? ["resource"] : []) + block
-                    + ["for_each"],
+                Self.sourcePath(of: owner) + ["for_each"],
                 planned: self.file.blocks[owner.names]?["for_each_expression"],
                 in: Scope(module: module, isLink: scope.isLink)
             )
@@ -284,66 +348,6 @@ final class TerraformResolver {
                 in: Scope(module: module, isLink: scope.isLink)
             ) ?? .unknown
         default: return .unknown
-        }
-    }
-
-    // MARK: Functions
-
-    private func call(_ name: String, _ arguments: [Value], in scope: Scope) -> Value {
-        guard let first = arguments.first else { return .unknown }
-        let texts = arguments.map(self.knownText)
-        switch (name, first, arguments.count) {
-        case ("==", _, 2), ("!=", _, 2):
-            guard let left = texts[0], let right = texts[1] else { return .unknown }
-            return .literal(String((left == right) == (name == "==")))
-        case ("?", _, 3):
-            return texts[0] == "true" ? arguments[1] : texts[0] == "false" ? arguments[2] : .unknown
-        case ("toset", .list, 1), ("tolist", .list, 1), ("tomap", .map, 1): return first
-        case ("try", _, _): return first
-        case ("tostring", _, 1): return first.text.map(Value.text) ?? .unknown
-        case ("one", .list(let elements), 1) where elements.count == 1: return elements[0]
-        case ("jsonencode", _, 1):
-            return self.encode(first).map {
-                .text(String(decoding: $0.serialized(), as: UTF8.self))
-            }
-                ?? .unknown
-        case ("merge", _, _):
-            var merged: [String: Value] = [:]
-            for argument in arguments {
-                if case .null = argument { continue }
-                guard case .map(let members) = argument else { return .unknown }
-                merged.merge(members) { $1 }
-            }
-            return .map(merged)
-        case ("templatefile", .text(let path), 2):
-            guard case .map(let names) = arguments[1],
-                let text = try? TextFile(self.sources.resolve(path), limit: TerraformSources.limit)
-            else { return .unknown }
-            self.budget -= text.bytes.count
-            return self.evaluate(
-                TerraformParser.parseTemplate(text.bytes),
-                in: Scope(module: scope.module, isLink: false, names: names)
-            )
-        default: return .unknown
-        }
-    }
-
-    private func encode(_ value: Value) -> JSONValue? {
-        switch value {
-        case .null: return .null
-        case .text(let text): return .string(text)
-        case .literal(let text): return try? JSONValue(parsing: Array(text.utf8))
-        case .list(let elements):
-            let encoded = elements.compactMap(self.encode)
-            return encoded.count == elements.count ? .array(encoded) : nil
-        case .map(let members):
-            var object: JSONValue = [:]
-            for (key, member) in members.sorted(by: { $0.key < $1.key }) {
-                guard let encoded = self.encode(member) else { return nil }
-                object[key] = encoded
-            }
-            return object
-        default: return nil
         }
     }
 }

@@ -20,10 +20,12 @@ struct TerraformSources {
         self.file = file
     }
 
-    /// Throws for a `.tf` file, or a folder with some.
+    /// Throws for a `.tf` file, or a folder that has some and no stacks.
     static func rejectSource(at path: String) throws(InputError) {
         let names = Files.isDirectory(path) ? Files.entryNames(in: path) : [path]
-        guard names.contains(where: { $0.hasSuffix(".tf") }) else { return }
+        guard names.contains(where: { $0.hasSuffix(".tf") }),
+            !names.contains("manifest.json"), !names.contains(ServerlessPackage.templateName)
+        else { return }
         throw InputError(
             path,
             "is Terraform source, and Atoll needs its plan",
@@ -57,6 +59,9 @@ struct TerraformSources {
         return self.modules[module]?[path]
     }
 
+    /// Returns the path of the region of the AWS provider with an alias, which may be empty.
+    static func regionPath(ofProvider alias: String) -> [String] { ["#region", alias] }
+
     private func readModule(_ module: [String]) -> [[String]: TerraformExpression] {
         guard let relative = self.findFolder(of: module) else { return [:] }
         let folder = self.resolve(relative)
@@ -65,9 +70,14 @@ struct TerraformSources {
         for name in names.prefix(Self.filesMax) where Files.size(folder + "/" + name) > 0 {
             guard let text = try? TextFile(folder + "/" + name, limit: Self.limit) else { continue }
             let isOverride = name == "override.tf" || name.hasSuffix("_override.tf")
-            attributes.merge(TerraformParser.parseAttributes(in: text.bytes)) {
-                isOverride ? $1 : $0
+            var own = TerraformParser.parseAttributes(in: text.bytes)
+            for (path, region) in own
+            where path.count == 4 && path.starts(with: ["provider", "aws"]) && path[3] == "region" {
+                var alias = ""
+                if case .text(let text) = own[path.dropLast() + ["alias"]] { alias = text }
+                own[Self.regionPath(ofProvider: alias)] = region
             }
+            attributes.merge(own) { isOverride ? $1 : $0 }
         }
         return attributes
     }

@@ -22,6 +22,8 @@ struct TerraformStack {
     private(set) var otherRegions: Set<String> = []
     /// The error for each unknown value that needs more than the usual one.
     var unknownValues: [String: String] = [:]
+    /// See ``StackTemplate/tableRegions``.
+    private(set) var tableRegions: [String: [String: [String]]] = [:]
 
     init(_ root: YAMLNode, at path: String, region: String, parameters: [String: String]) {
         self.resolver = TerraformResolver(
@@ -50,15 +52,21 @@ struct TerraformStack {
         }
         let resources = try self.selectResources(path: path)
         var entries: [YAMLEntry] = []
+        var roles: [String: [String: [String]]] = [:]
         for resource in file.tables + resources {
             guard let translation = Self.translations[resource.type] else { continue }
             var properties = self.translateProperties(of: resource, translation.properties)
             self.addSpecialProperties(of: resource, to: &properties)
             let node = resource.values
             let isFunction = resource.type == "aws_lambda_function"
+            let id = (isFunction ? self.resolver.name(of: resource) : nil) ?? resource.id
+            if isFunction, let role = self.resolver.roleName(of: resource) {
+                roles[role] = roles[role] ?? self.resolver.findTableRegions(ofRole: role)
+                self.tableRegions[id] = roles[role]
+            }
             entries.append(
                 YAMLEntry(
-                    key: (isFunction ? self.resolver.name(of: resource) : nil) ?? resource.id,
+                    key: id,
                     line: node.line,
                     column: node.column,
                     value: node.makeMapping(members: [
@@ -152,6 +160,15 @@ struct TerraformStack {
         func complete(_ value: Value, key: String, isLink: Bool) -> Value {
             switch value {
             case .text(let text): return .text(self.resolver.localize(text, isLink: isLink))
+            case .list(let elements) where isLink && name != "layers":
+                // The references end at a table's replicas, and only the local stream can be read.
+                for case .map(let replica) in elements
+                where name == "event_source_arn"
+                    && replica["region_name"]?.text == self.resolver.region
+                {
+                    return replica["stream_arn"] ?? .null
+                }
+                return complete(.unknown, key: key, isLink: true)
             case .list(let elements):
                 return .list(elements.map { complete($0, key: key, isLink: isLink) })
             case .map(let members) where !isLink:

@@ -7,9 +7,24 @@ indirect enum TerraformExpression {
     case template([TerraformExpression])
     case list([TerraformExpression])
     case object([(key: TerraformExpression, value: TerraformExpression)])
-    /// A function, or one of the operators `==`, `!=` and `?`.
+    /// A function, or a logical, equality or conditional operator.
     case call(String, [TerraformExpression])
+    case loop(Loop)
     case unsupported
+
+    /// A `for` expression, or a splat.
+    struct Loop {
+        /// The name of the element in a splat.
+        static let splat = "*"
+
+        /// The element's name, after that of its key if there is one.
+        var names: [String]
+        var collection: TerraformExpression
+        /// The key of each result, if the results form an object.
+        var key: TerraformExpression?
+        var value: TerraformExpression
+        var condition = TerraformExpression.name("true")
+    }
 }
 
 /// Finds the attributes in a `.tf` file, which Terraform has already validated.
@@ -18,9 +33,14 @@ struct TerraformParser {
     private var offset = 0
     private var depth = 0
     /// The attributes, by the types and labels of their blocks and their own name.
+    ///
+    /// Each is also under a path in which its innermost block has its ordinal, such as `#0`.
     private var attributes: [[String]: TerraformExpression] = [:]
+    private var blockCounts: [[String]: Int] = [:]
 
     private static let depthMax = 32
+    /// The binary operators, from the lowest precedence to the highest.
+    private static let operators = [["||"], ["&&"], ["==", "!="]]
 
     static func parseAttributes(in bytes: [UInt8]) -> [[String]: TerraformExpression] {
         var parser = TerraformParser(bytes: bytes)
@@ -91,6 +111,8 @@ struct TerraformParser {
     private mutating func parseBody(path: [String]) {
         self.depth += 1
         defer { self.leave() }
+        let ordinal = self.blockCounts[path] ?? 0
+        self.blockCounts[path] = ordinal + 1
         var words: [String] = []
         while true {
             self.skipSpace(andLines: true)
@@ -99,6 +121,7 @@ struct TerraformParser {
                 // Repeated blocks have one path, so their attributes are ambiguous.
                 let (key, value) = (path + words, self.parseExpression(spansLines: false))
                 self.attributes[key] = self.attributes[key] == nil ? value : .unsupported
+                self.attributes[path + ["#\(ordinal)"] + words] = value
                 words = []
             } else if self.take("{") {
                 let isContent = words == ["content"]
@@ -118,17 +141,7 @@ struct TerraformParser {
     private mutating func parseExpression(spansLines: Bool) -> TerraformExpression {
         self.depth += 1
         defer { self.leave() }
-        var result = self.parseTerm(spansLines: spansLines)
-        for sign in ["==", "!="] where self.take(sign) {
-            result = .call(sign, [result, self.parseTerm(spansLines: spansLines)])
-        }
-        if self.take("?") {
-            let first = self.parseTerm(spansLines: spansLines)
-            result =
-                self.take(":")
-                ? .call("?", [result, first, self.parseExpression(spansLines: spansLines)])
-                : .unsupported
-        }
+        var result = self.parseConditional(spansLines: spansLines)
         while self.next != nil, !self.isNext(oneOf: ",)]}\n") {
             let start = self.offset
             _ = self.parseTerm(spansLines: spansLines)
@@ -138,11 +151,40 @@ struct TerraformParser {
         return result
     }
 
+    private mutating func parseConditional(spansLines: Bool) -> TerraformExpression {
+        let condition = self.parseOperation(level: 0, spansLines: spansLines)
+        guard self.take("?") else { return condition }
+        self.depth += 1
+        defer { self.leave() }
+        let first = self.parseConditional(spansLines: spansLines)
+        guard self.take(":") else { return .unsupported }
+        return .call("?", [condition, first, self.parseConditional(spansLines: spansLines)])
+    }
+
+    private mutating func parseOperation(level: Int, spansLines: Bool) -> TerraformExpression {
+        guard level < Self.operators.count else {
+            self.skipSpace(andLines: spansLines)
+            let isNegated = self.take("!")
+            let term = self.parseTerm(spansLines: spansLines)
+            return isNegated ? .call("!", [term]) : term
+        }
+        var result = self.parseOperation(level: level + 1, spansLines: spansLines)
+        for _ in 0..<Self.depthMax {
+            guard let sign = Self.operators[level].first(where: { self.take($0) }) else { break }
+            let right = self.parseOperation(level: level + 1, spansLines: spansLines)
+            result = .call(sign, [result, right])
+        }
+        return result
+    }
+
     private mutating func parseTerm(spansLines: Bool) -> TerraformExpression {
         self.skipSpace(andLines: spansLines)
         var term = self.parseOperand()
+        var splatted: TerraformExpression?
         for _ in 0..<Self.depthMax {
-            if self.take(".") {
+            if splatted == nil, self.take("[*]") {
+                (splatted, term) = (term, .name(TerraformExpression.Loop.splat))
+            } else if self.take(".") {
                 let word = self.takeWord()
                 term = word.isEmpty ? .unsupported : .member(term, .text(word))
             } else if self.take("[") {
@@ -152,31 +194,49 @@ struct TerraformParser {
             }
         }
         self.skipSpace(andLines: spansLines)
-        return term
+        guard let splatted else { return term }
+        let names = [TerraformExpression.Loop.splat]
+        return .loop(.init(names: names, collection: splatted, value: term))
     }
 
     private mutating func parseOperand() -> TerraformExpression {
         if self.take("\"") { return self.parseText(isQuoted: true) }
         if self.take("<<") { return self.parseHeredoc() }
         if self.take("(") { return self.parseElements().first ?? .unsupported }
-        if self.take("[") {
-            return self.skipLoop() ? .unsupported : .list(self.parseElements())
-        }
-        if self.take("{") { return self.skipLoop() ? .unsupported : self.parseObject() }
+        if self.take("[") { return self.parseLoop() ?? .list(self.parseElements()) }
+        if self.take("{") { return self.parseLoop() ?? self.parseObject() }
         let word = self.takeWord()
         guard let first = word.first else { return .unsupported }
         if first.isNumber || first == "-" {
-            return Int(word) == nil ? .unsupported : .name(word)
+            let fraction = self.take(".") ? "." + self.takeWord() : ""
+            let isPlain =
+                Int(word) != nil && !fraction.hasSuffix("0")
+                && fraction.dropFirst().allSatisfy(\.isNumber)
+            return isPlain ? .name(word + fraction) : .unsupported
         }
         return self.take("(") ? .call(word, self.parseElements()) : .name(word)
     }
 
-    /// Skips a `for` expression and its closing bracket, if one is next.
-    private mutating func skipLoop() -> Bool {
+    /// Parses a `for` expression and its closing bracket, if one is next.
+    private mutating func parseLoop() -> TerraformExpression? {
         self.skipSpace(andLines: true)
-        guard self.take("for ") else { return false }
-        _ = self.parseElements()
-        return true
+        guard self.take("for ") else { return nil }
+        self.depth += 1
+        defer { self.leave() }
+        var names: [String] = []
+        repeat {
+            self.skipSpace(andLines: true)
+            names.append(self.takeWord())
+            self.skipSpace(andLines: true)
+        } while self.take(",")
+        let collection = self.take("in") ? self.parseConditional(spansLines: true) : .unsupported
+        let value = self.take(":") ? self.parseConditional(spansLines: true) : .unsupported
+        var loop = TerraformExpression.Loop(names: names, collection: collection, value: value)
+        if self.take("=>") {
+            (loop.key, loop.value) = (value, self.parseConditional(spansLines: true))
+        }
+        if self.take("if") { loop.condition = self.parseConditional(spansLines: true) }
+        return self.parseElements().isEmpty ? .loop(loop) : .unsupported
     }
 
     /// Parses expressions up to a closing bracket, and consumes that.

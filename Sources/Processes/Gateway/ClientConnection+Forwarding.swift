@@ -1,4 +1,5 @@
 import Compression
+import DynamoAPI
 import EventLoop
 import HTTP
 import RequestFaults
@@ -104,6 +105,8 @@ extension ClientConnection {
         } else if !region.faults.rules.isEmpty, let response = self.injectedError(in: region) {
             self.fault = RequestLogFaultTag(effect: "errors")
             self.fail(with: response)
+        } else if let denial = self.findDenial(in: region) {
+            self.fail(with: denial)
         } else if self.isHealthCheck, !self.isRoutingHealthCheck {
             let text = "healthy: dynamodb.\(region.name).amazonaws.com "
             self.respond(status: 200, contentType: .text, body: Array(text.utf8))
@@ -122,6 +125,20 @@ extension ClientConnection {
         // The body is read once at most, however many rules there are.
         lazy var tables = RequestNameParser.tableNames(of: operation, in: bytes, body: body)
         return region.faults.rules.first { $0.matches(operation, on: { tables }) }?.errorResponse
+    }
+
+    /// Returns the error for a table that the caller may use only in other regions.
+    private func findDenial(in region: Region) -> InjectedErrorResponse? {
+        guard let limits = self.caller?.copy.tableRegions, self.shouldExecute,
+            let (bytes, target, body) = self.operation,
+            !bytes[target].starts(with: ServiceOperation.API.streams.rawValue.utf8)
+        else { return nil }
+        let operation = RequestNameParser.operationName(inTarget: bytes[target])
+        let tables = RequestNameParser.tableNames(of: operation, in: bytes, body: body)
+        return tables.first { limits[$0]?.contains(region.name) == false }.map { table in
+            let message = "The function's role does not allow the table \(table) in \(region.name)"
+            return InjectedErrorResponse(ServiceError(.accessDenied, message))
+        }
     }
 
     /// Has the authenticator, if there is one, check the request before `forwardToCallerDatabase`.

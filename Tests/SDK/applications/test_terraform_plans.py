@@ -1,14 +1,16 @@
 """Terraform plans and states as services; the files have the form of `terraform show -json`."""
 
+import json
 import re
 import zipfile
 
 import pytest
 from command_line.test_init import outline
 
-from applications.test_deployed_tables import check, write
-from applications.test_function_host import ENV, deployed
+from applications.test_deployed_tables import check, stack, table, write
+from applications.test_function_host import ADDRESSES, ENV, Deployment, deployed
 from applications.test_lost_write_export import EU, US
+from applications.test_services import holding
 
 CODE = """
 import json, os
@@ -18,6 +20,9 @@ def handler(event, context):
     return {"statusCode": 200, "body": json.dumps(found)}
 """
 MODULE = r"""
+variable "options" {
+  type = object({ mode = optional(string, "typed"), empty = optional(string) })
+}
 locals {
   shared = { X_TABLE = var.table, "X_TEXT" : "a\"${var.table}$${b}" } # a comment with a }
   unused = [for name in ["}", "{"] : upper(name) if name != ""]
@@ -32,6 +37,14 @@ resource "aws_lambda_function" "f" {
       X_ROLE  = each.key == "a" ? "first" : "second"
       X_API   = "${aws_apigatewayv2_api.h.api_endpoint}/x"
       X_SUM   = 1 + 2
+      X_LOGIC = !(each.key == "a") && var.table != null || false ? "yes" : "no"
+      X_LOOP  = join(",", [for name in toset(["z", "y", "x"]) : upper(name) if name != "y"])
+      X_MAP   = lookup({ for key, f in { a = 1, b = 2 } : key => format("%s-%s", key, f) }, "b")
+      X_TRY   = try(var.options.absent, var.options.mode, "unused")
+      X_ELSE  = lookup(local.shared, "absent", coalesce(var.options.empty, "", 1.5))
+      X_TOPIC = replace("arn:aws:sns:R:111111111111:news", "R", "eu-west-1")
+      X_SPLAT = one([aws_sqs_queue.q][*].name)
+      X_JSON  = jsonencode([aws_lambda_function.f["a"].timeout, "30"])
     })
   }
 }
@@ -44,6 +57,7 @@ OPENAPI = (
 )
 TABLE = {"name": "cart", "billing_mode": "PAY_PER_REQUEST", "hash_key": "id"}
 TABLE |= {"attribute": [{"name": "id", "type": "S"}], "replica": [{"region_name": EU}]}
+TABLE |= {"stream_enabled": True, "stream_view_type": "NEW_AND_OLD_IMAGES"}
 FUNCTION = {"runtime": "python3.12", "handler": "app.handler", "filename": "./app.zip"}
 FUNCTION |= {"timeout": 30, "reserved_concurrent_executions": -1}
 
@@ -66,6 +80,7 @@ def region_resources(**function):
     resources = [
         ("aws_iam_role.r", {}, {}),
         ("aws_sqs_queue.q", {"name_prefix": "work"}, {}),
+        ("aws_sns_topic.t", {"name": "news"}, {}),
         ("aws_api_gateway_rest_api.r", {}, {}),
         ("aws_api_gateway_rest_api.open", {}, {"body": ['aws_lambda_function.f["b"].invoke_arn']}),
         (
@@ -104,7 +119,12 @@ def region_resources(**function):
 def describe(resources, prefix="", provider="aws"):
     """Returns a module's planned values and its configuration."""
     values = [
-        {"address": prefix + address, "type": address.split(".")[0], "values": known}
+        {
+            "address": prefix + address,
+            "mode": "data" if address.startswith("data.") else "managed",
+            "type": address.removeprefix("data.").split(".")[0],
+            "values": known,
+        }
         for address, known, _ in resources
     ]
     blocks = [
@@ -118,7 +138,7 @@ def describe(resources, prefix="", provider="aws"):
     return {"resources": values}, {"resources": blocks}
 
 
-def write_plan(place, resources, second="var.regions.second"):
+def write_plan(place, resources, second="var.regions.second", code=CODE):
     values, configuration = describe([("aws_dynamodb_table.t", TABLE, {})])
     values["child_modules"], configuration["module_calls"] = [], {}
     for name, provider in [("us", "aws"), ("eu", "aws.eu")]:
@@ -126,11 +146,15 @@ def write_plan(place, resources, second="var.regions.second"):
         values["child_modules"].append(child)
         configuration["module_calls"][name] = {
             "source": "./region",
-            "expressions": {"table": refer("aws_dynamodb_table.t.id")},
+            "expressions": {
+                "table": refer("aws_dynamodb_table.t.id"),
+                "options": {"constant_value": {}},
+            },
             "module": module,
         }
     regions = {"aws": {"constant_value": US}, "aws.eu": refer(second)}
     providers = {key: {"name": "aws", "expressions": {"region": at}} for key, at in regions.items()}
+    providers["aws.eu"]["alias"] = "eu"
     plan = {
         "variables": {"regions": {"value": {"second": EU}}},
         "planned_values": {"root_module": values},
@@ -138,7 +162,7 @@ def write_plan(place, resources, second="var.regions.second"):
     }
     write(place / "plan.json", plan)
     with zipfile.ZipFile(place / "app.zip", "w") as archive:
-        archive.writestr("app.py", CODE)
+        archive.writestr("app.py", code)
 
 
 def write_sources(place, module=MODULE):
@@ -168,6 +192,14 @@ def test_a_plan_runs_with_the_values_that_apply_would_give(tmp_path):
             "ROLE": "second",
             "API": "unknown-X_API",
             "SUM": "unknown-X_SUM",
+            "LOGIC": "yes",
+            "LOOP": "X,Z",
+            "MAP": "b-2",
+            "TRY": "typed",
+            "ELSE": "1.5",
+            "TOPIC": f"arn:aws:sns:{EU}:000000000000:news",
+            "SPLAT": "eu-q",
+            "JSON": '[30,"30"]',
         }
         assert [api.value(path)["name"] for path in ("/a", "/items", "/open")] == ["a", "a", "b"]
         notes = " ".join(api.finish()["notes"])
@@ -189,6 +221,119 @@ def test_an_unknown_region_needs_a_parameter(tmp_path):
     assert check_plan(tmp_path, "--parameter", f"aws.eu.region={EU}")["tables"] == ["cart"]
     (tmp_path / "main.tf").write_text(f'locals {{\r\n  second = "{EU}"\r\n}}\r\n')
     assert check_plan(tmp_path)["tables"] == ["cart"]
+
+
+def test_a_region_comes_from_the_whole_expression(tmp_path):
+    write_plan(tmp_path, region_resources())
+    (tmp_path / "main.tf").write_text(
+        f'provider "aws" {{ region = "{US}" }}\nprovider "aws" {{\n alias = "eu"\n'
+        f' region = var.regions.second == "{EU}" ? "ap-south-1" : "{EU}"\n}}\n'
+    )
+    with deployed(tmp_path, api={"template": "plan.json", "env": ENV, "regions": [US]}) as api:
+        assert "the resources in ap-south-1" in " ".join(api.finish()["notes"])
+
+
+# Returns the regions in which the function can write.
+WRITER = f"""
+import json, boto3
+def handler(event, context):
+    allowed = []
+    for region in {[US, EU]}:
+        try:
+            boto3.client("dynamodb", region).put_item(TableName="cart", Item={{"id": {{"S": "a"}}}})
+            allowed.append(region)
+        except Exception as error:
+            assert "AccessDeniedException" in str(error)
+    return {{"statusCode": 200, "body": json.dumps(allowed)}}
+"""
+ROLES = """
+resource "aws_lambda_function" "f" { role = aws_iam_role.r[each.key].arn }
+resource "aws_iam_role_policy" "p" {
+  role   = aws_iam_role.r[each.key].id
+  policy = each.key == "document" ? data.aws_iam_policy_document.d.json : jsonencode({
+    Statement = [{ Effect = "Allow", Action = "dynamodb:*", Resource = local.arns[each.key] }]
+  })
+}
+data "aws_iam_policy_document" "d" {
+  statement {
+    actions   = ["logs:*"]
+    resources = ["*"]
+  }
+  statement {
+    actions   = ["dynamodb:PutItem"]
+    resources = [var.table.arn]
+  }
+}
+locals {
+  arns = {
+    primary  = [var.table.arn, "${var.table.arn}/index/*", var.table.replica[0].stream_arn]
+    replicas = concat([var.table.arn], var.table.replica[*].arn)
+    pattern  = [var.table.arn, "arn:aws:dynamodb:*:*:table/ca*"]
+    unknown  = [var.table.arn, replace(var.table.arn, "/us-.*-1/", "*")]
+    attached = var.table.arn
+    replaced = var.table.arn
+  }
+}
+"""
+
+
+def test_a_role_allows_only_the_replicas_in_its_policies(tmp_path):
+    limited, free = ["primary", "document"], ["replicas", "pattern", "unknown", "attached"]
+    free.append("replaced")
+    resources = [("aws_apigatewayv2_api.h", {}, {}), ("data.aws_iam_policy_document.d", {}, {})]
+    http = {"api_id": ["aws_apigatewayv2_api.h.id"]}
+    for key in limited + free:
+        name = "AmazonDynamoDBFullAccess" if key == "attached" else "AWSLambdaBasicExecutionRole"
+        attachment = {"role": key, "policy_arn": "arn:aws:iam::aws:policy/" + name}
+        resources += [
+            (f'aws_iam_role.r["{key}"]', {"name": key}, {}),
+            (f'aws_iam_role_policy.p["{key}"]', {}, {}),
+            (f'aws_iam_role_policy_attachment.a["{key}"]', attachment, {}),
+            (f'aws_lambda_function.f["{key}"]', FUNCTION | {"function_name": key}, {}),
+            (
+                f'aws_apigatewayv2_integration.i["{key}"]',
+                {"integration_type": "AWS_PROXY", "integration_uri": key},
+                http,
+            ),
+            (
+                f'aws_apigatewayv2_route.r["{key}"]',
+                {"route_key": f"GET /{key}"},
+                http | {"target": ["aws_apigatewayv2_integration.i", "each.key"]},
+            ),
+        ]
+    write_plan(tmp_path, resources, code=WRITER)
+    plan = json.loads((tmp_path / "plan.json").read_text())
+    module = plan["configuration"]["root_module"]["module_calls"]["eu"]["module"]
+    module["resources"][1]["expressions"] = {"statement": [{}, {}]}
+    del plan["planned_values"]["root_module"]["child_modules"][0]
+    write(tmp_path / "plan.json", plan)
+    write_sources(tmp_path, ROLES)
+    (tmp_path / "main.tf").write_text('module "eu" { table = aws_dynamodb_table.t }')
+    experiment = {
+        "tables": None,
+        "template-parameters": {'module.eu.aws_lambda_function.f["replaced"].role': "any"},
+        "services": {"api": {"template": "plan.json", "regions": [EU], "env": ENV}},
+        "after-start": ADDRESSES,
+    }
+    with holding(tmp_path, experiment) as process:
+        api = Deployment(tmp_path, process)
+        found = {key: api.value("/" + key, region=EU) for key in limited + free}
+        notes = " ".join(api.finish()["notes"])
+    assert found == dict.fromkeys(limited, [US]) | dict.fromkeys(free, [US, EU])
+    pattern = rf"The role of (\w+) in {EU} allows the table cart only in {US},"
+    assert re.findall(pattern, notes) == sorted(limited)
+
+
+def test_a_mapping_reads_its_own_replica_without_the_sources(tmp_path):
+    mapping = ("aws_lambda_event_source_mapping.m", {"function_name": "a"})
+    write_plan(tmp_path, [*region_resources(), (*mapping, {"event_source_arn": ["var.table"]})])
+    plan = json.loads((tmp_path / "plan.json").read_text())
+    for call in plan["configuration"]["root_module"]["module_calls"].values():
+        call["expressions"]["table"] = refer("aws_dynamodb_table.t.replica")
+    write(tmp_path / "plan.json", plan)
+    with deployed(tmp_path, api={"template": "plan.json", "env": ENV}) as api:
+        notes = " ".join(api.finish()["notes"])
+    assert set(re.findall(r"mapping module\.(\w+)", notes)) == {"us"}
 
 
 def write_state(place):
@@ -234,6 +379,16 @@ def test_source_gets_the_commands_for_a_plan(tmp_path, template):
     write_sources(tmp_path)
     error = check_plan(tmp_path, template=template)
     assert "terraform plan -out plan && terraform show -json plan > plan.json" in error
+
+
+def test_a_cdk_folder_may_have_terraform_files(tmp_path):
+    write(tmp_path / "app.json", stack(table("cart", [US, EU])))
+    write(
+        tmp_path / "manifest.json",
+        {"artifacts": {"a": {"properties": {"templateFile": "app.json"}}}},
+    )
+    write_sources(tmp_path)
+    assert check_plan(tmp_path, template=".")["tables"] == ["cart"]
 
 
 def test_init_offers_a_plan(tmp_path):

@@ -33,6 +33,8 @@ extension GatewayAPI {
         public var region = ""
         /// The port that an earlier response named; nil takes any free port.
         @OmitIfNil public var port: UInt16?
+        /// The only regions in which the caller may use each of these tables.
+        @OmitIfNil public var tableRegions: [String: [String]]?
         public init() {}
     }
 

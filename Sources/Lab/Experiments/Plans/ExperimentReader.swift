@@ -133,7 +133,11 @@ public struct ExperimentReader: YAMLConfigReader {
         )
         self.readTables(fields["tables"], into: &plan)
         self.templateParameters =
-            self.readVariables(fields["template-parameters"], of: "template-parameters")
+            self.readVariables(
+                fields["template-parameters"],
+                of: "template-parameters",
+                allowsAddresses: true
+            )
         plan.templateParameters = self.templateParameters
         plan.skipsUnreadable = self.readBoolean(fields, key: "skip-unreadable")
         plan.replicaPolicy =

@@ -78,7 +78,8 @@ import UserText
             endpoints[function.id] =
                 try await self.application.openEndpoint(
                     for: "\(owner)/\(function.id)",
-                    in: copy.region
+                    in: copy.region,
+                    tableRegions: function.tableRegions
                 )
         }
         let folder =

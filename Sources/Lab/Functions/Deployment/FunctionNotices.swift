@@ -31,6 +31,9 @@ enum FunctionNotices {
             )
         }
         return notes
+            + stacks.flatMap(\.denials).sorted().prefix(self.warningsPerKindMax).map {
+                TextEscaper.escapeForTerminal($0, max: 1_000)
+            }
     }
 
     static let shortenedRetries =

@@ -24,6 +24,8 @@ struct FunctionStack: Sendable {
     var omissions: [String] = []
     /// The variables that got a placeholder, each with the reason and the fix.
     var placeholders: [String: String] = [:]
+    /// A sentence for each table that a function's role does not allow in the function's region.
+    var denials: [String] = []
 }
 
 /// A Lambda function.
@@ -51,6 +53,8 @@ struct FunctionDefinition: Codable, Sendable {
     var memoryMegabytes = 128
     /// The concurrency above which Lambda throttles the function.
     var reservedConcurrency: Int?
+    /// The only regions in which the function's role allows each of these tables.
+    var tableRegions: [String: [String]] = [:]
     /// Whether only a template's messages invoke the function, so that a run can go on without it.
     var isOptional = false
     /// The program and its arguments; empty until a copy is prepared.

@@ -49,6 +49,7 @@ extension FunctionTemplateReader {
         let reserved = "ReservedConcurrentExecutions"
         function.reservedConcurrency =
             try self.integer(of: property(reserved), named: reserved, in: 0...1_000_000)
+        self.readTableRegions(of: &function)
         if let problem = function.findMissingCode() {
             throw self.makeError(
                 at: property("Handler") ?? resource.entry.value,
@@ -59,6 +60,17 @@ extension FunctionTemplateReader {
             )
         }
         return function
+    }
+
+    private func readTableRegions(of function: inout FunctionDefinition) {
+        function.tableRegions = self.templates[self.current].tableRegions[function.id] ?? [:]
+        for (table, regions) in function.tableRegions where !regions.contains(self.region) {
+            self.stack.denials.append(
+                "The role of \(function.id) in \(self.region) allows the table \(table) only in "
+                    + "\(FunctionService.list(regions)), so Atoll denies its requests to other "
+                    + "replicas, as AWS does. To allow a replica, add its ARN to the policy."
+            )
+        }
     }
 
     /// Finds the folder or archive of a function or a layer; the CDK names it in the metadata.

@@ -8,6 +8,8 @@ final class CallerEndpoints {
         var region: String
         /// The name in histories, such as `api@us-east-1`.
         var name: String
+        /// The only regions in which the copy may use each of these tables.
+        var tableRegions: [String: [String]]?
     }
 
     private struct Endpoint {
@@ -33,7 +35,12 @@ final class CallerEndpoints {
             throw APIError(400, "\"run\" and \"service\" must have 1 to \(Self.nameBytesMax) bytes")
         }
         let name = "\(request.service)@\(request.region)"
-        let copy = Copy(run: request.run, region: request.region, name: name)
+        let copy = Copy(
+            run: request.run,
+            region: request.region,
+            name: name,
+            tableRegions: request.tableRegions
+        )
         let listener: TCPListener
         if let known = self.endpoints[copy] {
             known.expiry.cancel()
