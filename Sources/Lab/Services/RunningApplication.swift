@@ -14,6 +14,8 @@ public import Topology
     public private(set) var router: ServiceRouter?
     /// More variables for the copies that start afterwards, by name and then by region.
     public var regionalVariables: [String: [String: String]] = [:]
+    /// Notified whenever a copy changes its state.
+    public let copyChanges: ChangeNotifier
     private let cluster: TestClusterHandle
     private let registration: ApplicationRegistration
     private let log: (String) -> Void
@@ -32,6 +34,7 @@ public import Topology
 
     public init(cluster: TestClusterHandle, log: @escaping (String) -> Void) {
         (self.cluster, self.log) = (cluster, log)
+        self.copyChanges = ChangeNotifier(on: cluster.loop)
         self.network = CopyNetwork(on: cluster.loop)
         self.registration = ApplicationRegistration(cluster)
     }
@@ -143,9 +146,9 @@ public import Topology
                     mayExit: service.restartsOnExit,
                     logPath: "\(logDirectory)/\(name).log"
                 )
-                self.copies.append(
-                    ServiceCopy(settings, outcome: outcome, log: self.log, on: self.loop)
-                )
+                let copy = ServiceCopy(settings, outcome: outcome, log: self.log, on: self.loop)
+                copy.onStateChange = { [copyChanges] in copyChanges.notify() }
+                self.copies.append(copy)
             }
         }
     }

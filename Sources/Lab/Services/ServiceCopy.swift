@@ -22,6 +22,7 @@ import Topology
     let settings: ServiceSettings
     private(set) var outcome: ServiceCopyOutcome
     private(set) var state = ServiceCopyOutcome.State.starting
+    var onStateChange: () -> Void = {}
     /// The latest process, which may have ended.
     private(set) var process: LoggedProcess?
     /// The result of the latest failed check.
@@ -113,6 +114,7 @@ import Topology
 
     private func enter(_ state: ServiceCopyOutcome.State) {
         self.state = state
+        self.onStateChange()
         guard self.outcome.changes.last?.state != state,
             self.outcome.changes.count < Self.changesMax
         else { return }

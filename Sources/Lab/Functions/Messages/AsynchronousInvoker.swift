@@ -6,6 +6,7 @@ import ExperimentMetrics
 import JSON
 import OperatingSystem
 import Primitives
+import Services
 import Topology
 
 /// Lambda's queue of asynchronous invocations, for one topic, bus or schedule.
@@ -34,10 +35,12 @@ import Topology
     var deadLetterQueue, failureDestination: EmulatedQueue?
     private let source: MessageSource
     private let subscriptionID = Invocation.makeID()
-    private var waiting: [Event] = []
+    private var waiting: [Event] = [] { didSet { self.waitingChanges.notify() } }
+    private let waitingChanges: ChangeNotifier
 
     init(_ source: MessageSource, queue: EmulatedQueue?, invoker: FunctionInvoker) {
         (self.source, self.queue, self.invoker) = (source, queue, invoker)
+        self.waitingChanges = ChangeNotifier(on: invoker.loop)
     }
 
     var hasRetries: Bool { self.waiting.contains { $0.attempts > 0 } }
@@ -47,7 +50,12 @@ import Topology
         MainLoop.startTask {
             while !self.invoker.isStopped {
                 self.dispatch()
-                await self.invoker.pause()
+                let due = self.waiting.map(\.dueAt).min() ?? self.now + .seconds(60)
+                if due <= self.now, !self.invoker.hasRoom {
+                    await self.invoker.pause()
+                } else {
+                    await self.waitingChanges.wait(until: due)
+                }
             }
         }
         if let queue = self.queue { MainLoop.startTask { await self.poll(queue) } }
@@ -104,7 +112,13 @@ import Topology
                 self.enqueue(self.makeScheduledEvent(at: due), message: nil)
             }
             checked = max(checked, current)
-            await self.invoker.pause()
+            if isPaused() {
+                await self.invoker.pause()
+            } else {
+                // Events are due only at whole seconds.
+                let passed = UInt64(LocalTimeFormat.now / 1_000_000 % 1_000)
+                await self.invoker.loop.sleep(milliseconds: 1_000 - passed)
+            }
         }
     }
 

@@ -118,6 +118,7 @@ import UserText
             port: self.invocationPort,
             concurrency: [concurrency, function.reservedConcurrency].compactMap { $0 }.min(),
             processesMax: self.service.settings.concurrency,
+            copyChanges: self.application.copyChanges,
             on: self.loop
         ) { [application] in application.isRunning(name, in: region) }
     }

@@ -5,6 +5,7 @@ import HTTP
 import HTTPClient
 import JSON
 import Primitives
+import Services
 
 /// The delivery of one source's messages to its function in one region.
 @MainLoop protocol MessageConsumer: AnyObject, Sendable {
@@ -56,6 +57,7 @@ import Primitives
     /// The time until which an invocation that was killed with its copy may still hold a lock.
     private(set) var lockedUntil: Nanoseconds = 0
     private let port: UInt16
+    private let copyChanges: ChangeNotifier
     private let isCopyRunning: @MainLoop () -> Bool
 
     init(
@@ -64,13 +66,14 @@ import Primitives
         port: UInt16,
         concurrency: Int?,
         processesMax: Int,
+        copyChanges: ChangeNotifier,
         on loop: EventLoop,
         isCopyRunning: @escaping @MainLoop () -> Bool
     ) {
         precondition(concurrency != 0 && processesMax > 0, "a consumer could never run")
         (self.function, self.outcome, self.port, self.loop) = (function, outcome, port, loop)
         (self.concurrency, self.isCopyRunning) = (concurrency, isCopyRunning)
-        self.processesMax = processesMax
+        (self.processesMax, self.copyChanges) = (processesMax, copyChanges)
     }
 
     /// Whether the copy can be invoked; while it cannot, no message uses up an attempt.
@@ -82,7 +85,13 @@ import Primitives
         return self.isUp && self.runningCount < limit
     }
 
-    func pause() async { await self.loop.sleep(milliseconds: Self.pollMilliseconds) }
+    /// Waits briefly; while the copy is down, until a copy changes or the next second begins.
+    func pause() async {
+        guard !self.isCopyRunning() else {
+            return await self.loop.sleep(milliseconds: Self.pollMilliseconds)
+        }
+        await self.copyChanges.wait(until: self.loop.nextTick(every: .seconds(1)))
+    }
 
     /// Runs the handling of one batch beside the caller.
     func startBatch(_ work: @escaping @MainLoop () async -> Void) {
