@@ -129,6 +129,7 @@ let shims = folder(
         .systemLibrary(name: "CText"),
         .systemLibrary(name: "CLinux"),
         .target(name: "CEmbedded"),
+        .target(name: "CClock", exclude: ["library"]),
         // RocksDB has a place for a cipher, but only in C++.
         .target(name: "CRocksCipher"),
         .target(name: "CRocksRecovery"),
@@ -320,6 +321,8 @@ let aws = folder(
 let verification = folder(
     "Verification",
     [
+        module("ClockControl"),
+        tests("ClockControlTests", ["ClockControl", "Primitives"]),
         module("History"),
         module("Checkers", ["History"]),
         module("ExperimentMetrics", ["Checkers", "History"]),
@@ -375,6 +378,7 @@ let system = folder(
                 "OperatingSystem", "PartitionStore", "Primitives",
             ]
         ),
+        module("SkippingClock", ["CClock", "ClockControl", "OperatingSystem"]),
         module("TLS", ["CTLS", "EventLoop", "OperatingSystem"]),
         module("OperatingSystem", ["CLinux", "CUV"]),
         tests("CiphersTests", ["Ciphers", "TestSupport"]),
@@ -681,8 +685,8 @@ let lab = folder(
                 "FaultModel", "FaultSyntax", "Functions", "HTTP", "HTTPClient", "History", "JSON",
                 "Journeys", "LoadEngine", "OneCopy", "OperatingSystem", "Primitives",
                 "RequestFaults", "RunReports", "ServiceRouting", "Services", "Simulation",
-                "SimulationHost", "TableTemplates", "TemporaryClusters", "Throttling", "Topology",
-                "UserText", "VerdictViews", "YAML",
+                "SimulationHost", "SkippingClock", "TableTemplates", "TemporaryClusters",
+                "Throttling", "Topology", "UserText", "VerdictViews", "YAML",
             ],
             files: "Reports/Data"
         ),
@@ -734,7 +738,8 @@ let lab = folder(
                 "AWSProtocols", "AutoScalingService", "ClusterFiles", "CommandKit", "Compression",
                 "ControlAPI", "DataModel", "DynamoAPI", "EventLoop", "ExperimentMetrics", "HTTP",
                 "HTTPClient", "JSON", "Journeys", "OperatingSystem", "Primitives", "ServiceRouting",
-                "Services", "TableTemplates", "TemporaryClusters", "Topology", "UserText", "YAML",
+                "Services", "SkippingClock", "TableTemplates", "TemporaryClusters", "Topology",
+                "UserText", "YAML",
             ],
             files: "Runtimes"
         ),
@@ -749,7 +754,7 @@ let lab = folder(
             "ServiceRouting",
             [
                 "CommandKit", "ControlAPI", "DNSFailover", "EventLoop", "ExperimentMetrics", "HTTP",
-                "HTTPClient", "OperatingSystem", "Primitives", "Topology", "YAML",
+                "HTTPClient", "OperatingSystem", "Primitives", "SkippingClock", "Topology", "YAML",
             ]
         ),
         module(
@@ -891,10 +896,10 @@ let cli = folder(
             [
                 "ClusterFiles", "CommandKit", "ControlAPI", "ControlServer", "DNSFailover",
                 "Dashboard", "Emulators", "EventLoop", "ExperimentMetrics", "Experiments",
-                "Functions", "HTTP",
-                "JSON", "OperatingSystem", "Pricing", "Primitives", "Replays", "RunReports",
-                "RunSetAnalysis", "RunSets", "SimCommands", "Simulation", "SimulationHost",
-                "TableTemplates", "TemporaryClusters", "Topology", "UserText", "VerdictViews",
+                "Functions", "HTTP", "JSON", "OperatingSystem", "Pricing", "Primitives", "Replays",
+                "RunReports", "RunSetAnalysis", "RunSets", "SimCommands", "Simulation",
+                "SimulationHost", "SkippingClock", "TableTemplates", "TemporaryClusters",
+                "Topology", "UserText", "VerdictViews",
             ]
         ),
         executable(
@@ -906,8 +911,8 @@ let cli = folder(
                 "ExploreCommands", "Functions", "Gateway", "GatewayAuth", "HTTPClient", "JSON",
                 "LabCommands", "Migration", "NodeHost", "OperatingSystem", "Primitives", "Recorder",
                 "RequestFaults", "SQLShell", "SecurityCommands", "Services", "SimCommands",
-                "Simulation", "SnapshotCommands", "Supervisor", "TableJobs", "TopUI", "Topology",
-                "UserText",
+                "Simulation", "SkippingClock", "SnapshotCommands", "Supervisor", "TableJobs",
+                "TopUI", "Topology", "UserText",
             ]
         ),
         tests(

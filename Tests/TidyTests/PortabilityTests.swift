@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Keeps what is specific to Linux in the module `OperatingSystem` and the shim `CLinux`.
+/// Keeps what is specific to Linux in `OperatingSystem`, `SkippingClock` and their shims.
 @Suite("Portability") struct PortabilityTests {
     /// Paths, calls and spellings that only Linux or its C library has.
     static let linuxPatterns = [
@@ -52,7 +52,10 @@ import Testing
         let shims = try [".h", ".c", ".cc"].flatMap {
             try SourceTree.files(below: "Sources/CShims", ending: $0)
         }
-        let owners = ["Sources/System/OperatingSystem/", "Sources/CShims/CLinux/"]
+        let owners = [
+            "Sources/System/OperatingSystem/", "Sources/CShims/CLinux/",
+            "Sources/System/SkippingClock/", "Sources/CShims/CClock/",
+        ]
         var ownersFound: Set<String> = []
         for file in swift + shims {
             for number in try Self.linuxLines(in: file.lines) {

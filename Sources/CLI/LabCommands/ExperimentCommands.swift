@@ -15,6 +15,7 @@ public enum ExperimentCommands {
         -- PROGRAM …: the program to test; replaces the file's program
         --all-orders: compare the journey, in every order of calls and regions, with one copy
         --trial NAME: with --all-orders: play only this trial, such as rivals-1
+        --clock KIND: real (default), or skip: leave out the time in which everything waits
         --check: validate the experiment and its tables, and start nothing
         --cluster NAME: use a cluster started with --record (default: start a new one)
         --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
@@ -64,6 +65,7 @@ public enum ExperimentCommands {
         $ atoll run -- npm test # test against an outage of the busiest region
         $ atoll run --probe http://localhost:8080/ -- npm start # the same for a service
         $ atoll run app.yaml --scenarios standard # which failures does it survive?
+        $ atoll run app.yaml --clock skip # real timeouts, without the waiting
         $ atoll run lose-a-region -- python3 shop.py # a built-in experiment
         $ atoll run template.json --minute 2s # an AWS FIS template, sped up
         $ atoll run nightly.yaml --repeat 5 # your own experiment, five times

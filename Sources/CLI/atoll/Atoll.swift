@@ -99,6 +99,9 @@ import TopUI
         if arguments.first == ProgramSupervisor.command {
             return ProgramSupervisor.run(Array(arguments.dropFirst()))
         }
+        if arguments.first == SkippedRun.command {
+            return SkippedRun.run(Array(arguments.dropFirst()), console)
+        }
         do {
             let help = HelpText(commands: self.commands, style: console.style)
             let parser = ArgumentParser(commands: self.commands)

@@ -6,6 +6,7 @@ import Gateway
 import GatewayAuth
 import Primitives
 import Recorder
+import SkippingClock
 import Topology
 
 /// `atoll gateway`: serves the endpoints of all regions until it is stopped.
@@ -84,6 +85,7 @@ enum GatewayCommand {
         if let address = command.optionValue("--listen").flatMap({ ListenAddress($0) }) {
             configuration.address = address
         }
+        SharedClock.current?.checkMessagesOfThisThread()
         try self.serve(
             configuration,
             history: history,

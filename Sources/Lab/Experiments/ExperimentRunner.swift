@@ -5,6 +5,7 @@ import Primitives
 public import RunReports
 import Simulation
 import SimulationHost
+import SkippingClock
 import UserText
 
 /// Runs a plan on real processes or in simulation, and writes its reports.
@@ -142,6 +143,7 @@ public struct ExperimentRunner {
         var directory = directory
         for number in 1...count {
             directory.repetition = number
+            if number > 1 { SharedClock.current?.addLeftovers([directory.logs, directory.files]) }
             if count > 1 { self.progress.log("run \(number) of \(count)") }
             let (report, kept) = try run.runAndReport(
                 in: directory,

@@ -1,4 +1,5 @@
 public import CommandKit
+import Experiments
 public import RunSetAnalysis
 
 /// The folder and the executor of a set, from its first run to its last report.
@@ -42,7 +43,10 @@ public final class RunSetSession {
             self.files.hasResults = true
             progress.log("continuing the unfinished set in \(options.directory)")
         }
-        let machine = MachineCapacity(hasLongRuns: plan.hasLongRuns)
+        let machine = MachineCapacity(
+            hasLongRuns: plan.hasLongRuns,
+            skipsWaiting: plan.base.skipsWaiting
+        )
         self.pool = try RunPool(options, on: machine, files: self.files, progress: progress)
         (self.options, self.progress) = (options, progress)
     }

@@ -1,6 +1,7 @@
 import EventLoop
 import OperatingSystem
 import Primitives
+import SkippingClock
 
 /// Accepts the customers' connections and runs the health checks, on a loop of its own.
 final class ReverseProxy {
@@ -61,7 +62,10 @@ final class ReverseProxy {
     }
 
     /// Returns when the proxy has stopped and its last health check has ended.
-    func run() { withExtendedLifetime(self) { self.loop.run() } }
+    func run() {
+        SharedClock.current?.checkMessagesOfThisThread()
+        withExtendedLifetime(self) { self.loop.run() }
+    }
 
     private func accept(_ tcp: TCPConnection, location: Int?) {
         let connection = CustomerConnection(

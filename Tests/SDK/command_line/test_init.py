@@ -65,6 +65,19 @@ def test_the_draft_for_a_template_runs_unchanged(tmp_path):
     assert "GET /stock/item-{n}" in done.stderr
 
 
+def test_the_offered_production_timings_pass_on_the_skipping_clock(tmp_path):
+    (tmp_path / "items.py").write_text(ITEMS)
+    (tmp_path / "template.yaml").write_text(TEMPLATE)
+    assert atoll(tmp_path, "init").returncode == 0
+    draft, offer = (tmp_path / "atoll.yaml").read_text().split("use these lines instead:\n")
+    replaced = ("router:", "steps:", "  - {at:", "expect:")
+    lines = [line for line in draft.splitlines() if not line.startswith(replaced)]
+    lines += [line.removeprefix("# ") for line in offer.splitlines()]
+    (tmp_path / "atoll.yaml").write_text("\n".join(lines).replace("rate: 5/s", "rate: 1/s"))
+    report = json.loads(atoll(tmp_path, "run", "atoll.yaml", "--json").stdout)
+    assert (report["verdict"], report["clock"]) == ("held", "skip")
+
+
 def test_a_template_without_its_code_is_used_and_the_check_names_the_code(tmp_path):
     (tmp_path / "template.yaml").write_text(TEMPLATE)
     printed = atoll(tmp_path, "init").stdout

@@ -1,4 +1,5 @@
 """What `scripts/release` makes, used as it is once installed: without the project, and without Swift."""
+import json
 import os
 import pty
 import re
@@ -189,6 +190,18 @@ def test_a_cluster_serves_and_is_broken_saved_and_healed(installed):
     installed.run("atoll", "heal", "--all")
     assert "kept" in installed.run("atoll", "sql", "SELECT * FROM notes")
     installed.run("atoll", "snapshot", "save", "once")
+
+
+def test_the_static_binary_runs_on_the_skipping_clock(installed, tmp_path):
+    (tmp_path / "long.yaml").write_text(
+        "topology: two-small\nload: {us-east-1: 2/s}\nexpect: [lost = 0, rpo < 2s]\n"
+        "steps: [{at: 5s, fault: region-down eu-west-1 --shape silent --for 1m}]\n")
+    done = subprocess.run(
+        ["atoll", "run", "long.yaml", "--clock", "skip", "--json"], cwd=tmp_path,
+        env=installed.environment, text=True, capture_output=True, timeout=300)
+    report = json.loads(done.stdout)
+    assert report["clock"] == "skip", done.stderr
+    assert abs(report["faults"][0]["until"] - report["faults"][0]["from"] - 60) < 1
 
 
 def test_help_fits_a_screen_and_its_examples_are_understood(installed):

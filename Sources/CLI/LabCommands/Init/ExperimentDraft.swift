@@ -28,10 +28,10 @@ struct ExperimentDraft {
         self.addTables()
         if let setup = survey.setup { self.lines.append("setup: \(Self.quote(setup))") }
         self.addServices()
+        let service = Self.quote(survey.services.first?.name ?? "api")
         self.lines += [
             "# These health checks keep a run short. Route 53 checks every 10s or 30s.",
-            "router: {service: \(Self.quote(survey.services.first?.name ?? "api")), "
-                + "interval: 1s, threshold: 2, ttl: 1s}",
+            "router: {service: \(service), interval: 1s, threshold: 2, ttl: 1s}",
             "customers:", "  regions: all", "  rate: 5/s",
             "  journey:  # each customer has its own {n} and {uuid}; recheck runs again at the end",
         ]
@@ -40,6 +40,11 @@ struct ExperimentDraft {
         self.lines += [
             "steps:", "  - {at: 5s, fault: region-down \(first) --for 15s}",
             "expect: [rto < 10s, lost = 0]  # the longest downtime, and no acknowledged write lost",
+            "# For production's timings without the waiting, use these lines instead:",
+            "# clock: skip",
+            "# router: {service: \(service), interval: 30s, threshold: 3, ttl: 60s}",
+            "# steps: [{at: 30s, fault: region-down \(first) --for 4m}]",
+            "# expect: [rto < 3m, lost = 0]",
         ]
         for reason in survey.skipped.prefix(Self.skippedMax) {
             self.lines.append("# Not used: " + TextEscaper.escapeForTerminal(reason, max: 400))

@@ -5,6 +5,7 @@ import Primitives
 import RunReports
 import RunSetAnalysis
 import RunSets
+import SkippingClock
 import TableTemplates
 import Topology
 import UserText
@@ -24,6 +25,7 @@ struct RunCommand {
         version: String
     ) throws(UsageError) -> Int32 {
         ChildRun.terminateWithSet()
+        SkippedRun.terminateWithController()
         return try RunCommand(
             command: command,
             console: console,
@@ -52,7 +54,24 @@ struct RunCommand {
         try plan.overrideReplicationDelay(command.optionValue("--replication"))
         try self.applyProbeOptions(command, to: &plan)
         try self.applyApplicationOptions(command, to: &plan)
+        try self.applyClockOption(command, to: &plan)
         return plan
+    }
+
+    private static func applyClockOption(_ command: ParsedCommand, to plan: inout ExperimentPlan)
+        throws(UsageError)
+    {
+        let simulation = ["--simulate", "--seeds", "--both"].first(where: command.hasOption)
+        if let simulation, command.hasOption("--clock") {
+            throw UsageError(
+                "--clock cannot be combined with \(simulation)",
+                hint: "Omit --clock: a simulation has its own virtual time."
+            )
+        }
+        try plan.selectClock(
+            simulation == nil ? command.optionValue("--clock") : "real",
+            usesRunningCluster: command.hasOption("--cluster")
+        )
     }
 
     private static func applyProbeOptions(_ command: ParsedCommand, to plan: inout ExperimentPlan)
@@ -124,10 +143,20 @@ struct RunCommand {
         if self.command.hasOption("--check") {
             return try CheckCommand.run(self.plan, command: self.command, console: self.console)
         }
-        let runner = ExperimentRunner(self.plan, options: options, progress: self.progress)
+        var (plan, voidReason) = (self.plan, String?.none)
+        if plan.skipsWaiting, SharedClock.current == nil {
+            let experiment = self.command.positional(at: 0)
+            switch SkippedRun.repeatOwnCommand(experiment: experiment, progress: self.progress) {
+            case .finished(let exitCode): return exitCode
+            case .void(let reason): voidReason = reason
+            }
+        }
+        plan.recordClock(isSkipping: SharedClock.current != nil, voidReason: voidReason)
+        let runner = ExperimentRunner(plan, options: options, progress: self.progress)
         do throws(ClusterError) {
             if self.command.hasOption("--both") { return try self.compareSimulatedWithReal(runner) }
             var (report, directory) = try runner.run()
+            SharedClock.current?.confirmResults()
             report.baseline = baseline?.compare(with: .run(report), console: self.console)
             try ReportFiles.write(report, to: directory)
             return ReportPrinter(command: self.command, console: self.console).finish(
@@ -135,6 +164,7 @@ struct RunCommand {
                 page: directory.page
             )
         } catch {
+            SharedClock.current?.confirmResults()
             self.console.printError(error.message, hint: error.hint)
             return ExitCode.inconclusive
         }
@@ -245,7 +275,8 @@ struct RunCommand {
 
     private func commandLine(isReal: Bool, consistency: String?) -> String {
         var arguments = ["atoll", "run"] + self.command.positionals
-        let options = isReal ? ["--cluster", "--expect", "--region", "--minute"] : ["--expect"]
+        let options =
+            isReal ? ["--cluster", "--clock", "--expect", "--region", "--minute"] : ["--expect"]
         for option in options + [
             "--time", "--replication", "--add-replicas", "--set", "--parameter", "--tables",
             "--scenario",

@@ -148,6 +148,7 @@ struct TrialReportBuilder {
         report.warnings += events.observation.messages.filter {
             $0.failed > 0 || $0.deadLetters != 0
         }.map { ReportNotice(.application, "Messages of \($0.name) failed every attempt.") }
+        report.clock = .real
         report.assumptions += events.notes.map { ReportNotice(.setup, $0) }
         let played = trials.count { $0.result != .notApplicable }
         let failed = trials.count { $0.result == .failed }

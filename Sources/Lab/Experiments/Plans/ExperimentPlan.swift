@@ -3,6 +3,7 @@ public import ExperimentMetrics
 import Functions
 import Journeys
 public import Primitives
+import RunReports
 import ServiceRouting
 import Services
 import TableTemplates
@@ -133,6 +134,9 @@ public struct ExperimentPlan: Sendable {
     public var isHeld = false
     /// Whether the run's cluster keeps its data after the run.
     public var keepsCluster = false
+    var clock = RunReport.Clock.real
+    /// Why the run keeps real time, although it was asked to skip the waiting.
+    var voidClockReason: String?
     public var traffic: WorkloadSource?
     var probe: ProbeSettings?
     var journey: JourneySettings?

@@ -1,6 +1,7 @@
 import CommandKit
 import ExperimentMetrics
 import Primitives
+import RunReports
 import Services
 import TableTemplates
 public import Topology
@@ -14,7 +15,7 @@ public struct ExperimentReader: YAMLConfigReader {
         "load", "steps", "expect",
         "alarms", "dax", "time", "global-endpoint", "replication", "probe", "skip-unreadable",
         "add-replicas", "parameters", "services", "router", "after-start", "verify", "customers",
-        "operator", "outside",
+        "operator", "outside", "clock",
         "template-parameters", "scenarios",
     ]
 
@@ -143,6 +144,7 @@ public struct ExperimentReader: YAMLConfigReader {
         plan.replicaPolicy =
             self.readEnum(fields["add-replicas"], of: "add-replicas", as: ReplicaPolicy.self)
             ?? .auto
+        plan.clock = self.readEnum(fields["clock"], of: "clock", as: RunReport.Clock.self) ?? .real
         plan.setup = self.readString(fields["setup"], of: "setup", allowed: "a command")
         self.readApplication(fields, into: &plan)
         plan.traffic = self.readTraffic(fields, topology: topology)

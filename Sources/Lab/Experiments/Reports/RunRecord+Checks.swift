@@ -71,6 +71,9 @@ extension RunRecord {
         if result == .passed, let reason = self.untestedLimitReason(expectation) {
             result = .inconclusive(reason)
         }
+        if self.plan.skipsWaiting, let reason = Self.clockDependence(of: expectation, on: reading) {
+            result = .inconclusive(reason)
+        }
         var check = RunReport.Check()
         check.text = expectation.text
         check.figure = subject.metric.rawValue
@@ -101,6 +104,23 @@ extension RunRecord {
         )
         if case .never(_, let why) = reading { check.failure? += ": \(why)" }
         return check
+    }
+
+    /// Returns a reason if a limit on latency or lag is too close to the value for a skipping clock.
+    ///
+    /// That clock ends a wait up to 1/64 late, and leaves out the time spent on disks.
+    private static func clockDependence(of expectation: Expectation, on reading: MetricReading)
+        -> String?
+    {
+        guard expectation.subject.metric.hasPercentile, let value = reading.value else {
+            return nil
+        }
+        let resolution = Nanoseconds.milliseconds(10) + value / 64
+        guard max(value, expectation.limit) - min(value, expectation.limit) <= resolution else {
+            return nil
+        }
+        return "the limit is within the skipping clock's resolution of "
+            + "\(RunMetricFormat.format(resolution, unit: .time)); use --clock real"
     }
 
     private func explain(

@@ -37,6 +37,7 @@ final class RunRecord: Sendable {
         var report = RunReport()
         report.atoll = identity.atoll
         report.host = identity.seed == nil ? .real : .simulation
+        report.clock = identity.seed == nil ? self.plan.clock : nil
         report.seed = identity.seed.map { "\($0)" }
         report.startedAt = identity.startedAt
         report.repeat = identity.repeatCommands
@@ -95,6 +96,14 @@ final class RunRecord: Sendable {
                 ReportNotice(.application, $0)
             }
         report.assumptions = self.events.notes.map { ReportNotice(.setup, $0) }
+        if let reason = self.plan.voidClockReason {
+            let text = "The run kept real time instead of skipping the waiting, because \(reason)."
+            report.warnings.append(ReportNotice(.clock, text))
+        }
+        if report.clock == .skip {
+            let text = "The clock skipped the waiting, so latencies are only approximate."
+            report.assumptions.append(ReportNotice(.clock, text))
+        }
         if report.scenario?.ownExpectations == true {
             let text = "The experiment replaces its expectations for this scenario."
             report.assumptions.append(ReportNotice(.ownExpectations, text))

@@ -3,6 +3,7 @@ import EventLoop
 import OperatingSystem
 import Primitives
 package import RunReports
+import SkippingClock
 
 /// Samples the machine's load during a run, to warn of a failure that the load may have caused.
 @MainLoop final class BusyMachineMonitor {
@@ -14,6 +15,8 @@ package import RunReports
     private static let interval: Nanoseconds = .milliseconds(470)
 
     init(on loop: EventLoop) {
+        // A skipping clock stands still while the run waits for a processor.
+        guard SharedClock.current == nil else { return }
         self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: Self.interval) {
             guard let length = HostSystem.runQueueLength else { return }
             self.load.add(runQueueLength: length, at: loop.now)

@@ -2,6 +2,7 @@ public import CommandKit
 public import JSON
 import OperatingSystem
 public import RunReports
+import SkippingClock
 import TemporaryClusters
 import UserText
 
@@ -48,7 +49,10 @@ public struct RunDirectory: Sendable {
         let first = (known.last?.number ?? 0) + 1
         for number in first..<(first + 100) {
             let directory = self.directory(forRun: name, number: number)
-            if mkdir(directory.path, 0o755) == 0 { return directory }
+            if mkdir(directory.path, 0o755) == 0 {
+                SharedClock.current?.addLeftovers([directory.path])
+                return directory
+            }
             guard errno == EEXIST else { break }
         }
         throw ClusterError(
@@ -132,6 +136,7 @@ public struct RunDirectory: Sendable {
         if let used = own.first(where: { Files.exists($0) }) {
             throw ClusterError("the run would overwrite \(used)", hint: hint)
         }
+        SharedClock.current?.addLeftovers(Files.exists(directory.path) ? own : [directory.path])
         do throws(FileError) {
             try Files.createDirectory(directory.path)
         } catch {
@@ -191,7 +196,9 @@ public struct RunDirectory: Sendable {
 
     /// Puts this run's verdict and metrics beside those of a later one.
     func addAsPreviousRun(to later: inout RunReport) {
-        guard let report = self.report else { return }
+        guard let report = self.report, (report.clock == .skip) == (later.clock == .skip) else {
+            return
+        }
         later.previousRun = RunReport.PreviousRun {
             $0.startedAt = report.startedAt
             $0.verdict = report.verdict

@@ -2,6 +2,7 @@ public import CommandKit
 import ControlAPI
 import OperatingSystem
 import Primitives
+import SkippingClock
 
 /// Prints a run's progress to standard error.
 @MainLoop public final class RunProgress {
@@ -11,7 +12,8 @@ import Primitives
     let isJSON: Bool
     private var lastTrafficLog: Nanoseconds = 0
 
-    private static let trafficLogInterval: Nanoseconds = .seconds(5)
+    private static let trafficLogInterval: Nanoseconds =
+        .seconds(SharedClock.current == nil ? 5 : 30)
 
     public nonisolated init(_ console: Console, isJSON: Bool) {
         self.console = console

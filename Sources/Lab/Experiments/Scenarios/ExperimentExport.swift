@@ -34,7 +34,7 @@ public struct ExperimentExport {
                 hint: "Name an experiment file instead."
             )
         }
-        for key in ["replication", "time", "consistency", "add-replicas"] {
+        for key in ["replication", "time", "consistency", "add-replicas", "clock"] {
             if let text = values("--" + key).last { self.root.set(key, to: YAMLNode(text)) }
         }
         if !values("--tables").isEmpty {

@@ -4,6 +4,7 @@ import JSON
 import OperatingSystem
 import Primitives
 import Services
+import SkippingClock
 import Topology
 
 /// One execution environment: a process, and the port on which it calls Lambda's Runtime API.
@@ -125,7 +126,8 @@ final class FunctionProcess {
 
     /// Returns the process's wait for a processor since the previous call.
     private func takeProcessorWait() -> Nanoseconds {
-        guard let child = self.child, child.isOpen,
+        // A skipping clock stands still during such a wait.
+        guard SharedClock.current == nil, let child = self.child, child.isOpen,
             let total = SystemProcess(child.pid).processorWait, total > self.countedWait
         else { return 0 }
         defer { self.countedWait = total }

@@ -5,12 +5,16 @@ import Primitives
 struct MachineCapacity {
     /// Whether most runs wait for minutes, as they do for Route 53's real timings.
     let hasLongRuns: Bool
+    /// Whether the runs skip the waiting, so that a busy machine only makes them slower.
+    let skipsWaiting: Bool
     private let processors = HostSystem.usableProcessorCount
 
     private static let jobsMax = 12
     private static let bytesPerRun = 768 << 20
 
-    init(hasLongRuns: Bool) { self.hasLongRuns = hasLongRuns }
+    init(hasLongRuns: Bool, skipsWaiting: Bool) {
+        (self.hasLongRuns, self.skipsWaiting) = (hasLongRuns, skipsWaiting)
+    }
 
     /// A run mostly waits, so a processor serves two.
     ///
@@ -24,6 +28,7 @@ struct MachineCapacity {
     ///
     /// Long runs also build up a backlog during their faults, and must not all heal at once.
     var startInterval: Nanoseconds {
-        .seconds(self.hasLongRuns ? 20 : 6) / UInt64(min(self.processors, Self.jobsMax))
+        guard !self.skipsWaiting else { return 0 }
+        return .seconds(self.hasLongRuns ? 20 : 6) / UInt64(min(self.processors, Self.jobsMax))
     }
 }

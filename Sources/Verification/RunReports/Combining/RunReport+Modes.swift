@@ -12,7 +12,7 @@ extension RunReport {
     static let membersOfBothModes: Set = [
         "format", "revision", "atoll", "title", "name", "host", "seed", "startedAt", "verdict",
         "reason", "cause", "expectations", "warnings", "assumptions", "baseline", "isOverloaded",
-        "repeat", "regions", "replication", "runs", "comparison", "kinds",
+        "repeat", "regions", "replication", "runs", "comparison", "kinds", "clock",
     ]
 
     /// `eventual` or `strong`; empty if the run chose no mode.
@@ -26,6 +26,7 @@ extension RunReport {
         self.title = first.title
         self.name = name
         self.host = first.host
+        self.clock = first.clock
         self.seed = first.seed
         self.startedAt = first.startedAt
         self.repeat = [command]

@@ -9,6 +9,8 @@ public struct ReportNotice: Codable, Hashable, Sendable {
         case harm
         /// The replication lag that the run assumed.
         case replication
+        /// The run skipped the waiting, or could not.
+        case clock
         case fastReplication = "fast-replication"
         case unoptimizedBuild = "unoptimized-build"
         /// The metrics may miss some harm, or the run left something untested.

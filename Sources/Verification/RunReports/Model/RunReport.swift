@@ -8,6 +8,9 @@ public import JSON
 public struct RunReport: ReportPart {
     public enum Host: String, ReportEnum { case real, simulation }
 
+    /// The clock of a run on real processes.
+    public enum Clock: String, ReportEnum, CaseIterable { case real, skip }
+
     public var format = 1
     /// The revision within the format.
     ///
@@ -18,6 +21,8 @@ public struct RunReport: ReportPart {
     public var title = ""
     public var name = ""
     public var host = Host.real
+    /// Nil for a simulation.
+    @OmitIfNil public var clock: Clock?
     public var seed: String?
     public var startedAt = ""
 

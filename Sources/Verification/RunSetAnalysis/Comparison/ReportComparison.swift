@@ -25,6 +25,15 @@ public struct ReportComparison: Sendable {
                 hint: "Run both with the same --scenarios and --vary."
             )
         }
+        for row in after.rows {
+            let clocks = [earlier[row.name], row].map { Set(($0?.runs ?? []).map(\.clock)) }
+            guard clocks[0] != clocks[1], !clocks.contains(where: \.isEmpty) else { continue }
+            throw ReportError(
+                message: "one side kept real time, and the other skipped the waiting"
+                    + (after.isSingleRun ? "" : ", in the row \(row.name)"),
+                hint: "Run both with the same --clock."
+            )
+        }
         self.rows =
             after.rows.map { RowComparison(name: $0.name, before: earlier[$0.name], after: $0) }
             + before.rows.filter { !later.contains($0.name) }.map {

@@ -15,6 +15,7 @@ public struct RunSummary: Equatable, Sendable {
     public let hasOwnExpectations: Bool
     /// Whether the run had faults, and no customer met any of them.
     public let isUnexercised: Bool
+    let clock: RunReport.Clock
     /// The known metrics.
     public private(set) var metrics: [RunMetric: MetricBounds] = [:]
     let checks: [RunCheck]
@@ -41,6 +42,7 @@ public struct RunSummary: Equatable, Sendable {
         self.verdict = report.verdict
         self.reason = report.reason
         self.directory = directory
+        self.clock = report.clock ?? .real
         self.cause = report.cause
         self.otherAuditFailure =
             report.cause?.includesAudit == true
@@ -103,6 +105,7 @@ public struct RunSummary: Equatable, Sendable {
         for metric in RunMetric.allCases {
             json[metric.rawValue] = self.metrics[metric]?.json ?? .null
         }
+        json["clock"] = .string(self.clock.rawValue)
         json["resolution"] = .quantity(self.resolution)
         if self.isPartial { json["isPartial"] = true }
         json["expectations"] = .array(self.checks.map(\.json))
@@ -129,6 +132,7 @@ public struct RunSummary: Equatable, Sendable {
         self.verdict = try fields.verdict("verdict")
         self.reason = json["reason"]?.string ?? ""
         self.directory = json["directory"]?.string ?? ""
+        self.clock = try fields.optional("clock") ?? .real
         self.cause = try fields.optional("cause")
         self.otherAuditFailure = try fields.optional("otherAuditFailure")
         self.failedCalls = try fields.optional("failedCalls")

@@ -27,6 +27,7 @@ export function showSettings() {
     "Verdict": `${verdictLabels[report.verdict]}: ${report.reason}`,
     "Started": date(report.startedAt),
     "Cluster": report.host === "simulation" ? "simulated" : "real processes on one machine",
+    "Clock": { real: "real time", skip: "skips the waiting" }[report.clock],
     "Seed": report.seed,
     "Parameters": Object.entries(report.parameters ?? {}).map((pair) => visible(pair.join("="))).join(", "),
     "Regions": report.regions.join(", "),
