@@ -12,7 +12,8 @@ import UserText
     public let logPath: String
     /// The exit status, or 128 plus a signal; nil until the whole tree has ended.
     public private(set) var status: Int32?
-    var onExit: () -> Void = {}
+    /// Called once ``status`` is set.
+    public var onExit: () -> Void = {}
     private let loop: EventLoop
     private let socket: Int32
     private(set) var group: Int32 = 0

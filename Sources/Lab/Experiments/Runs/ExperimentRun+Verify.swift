@@ -78,7 +78,10 @@ extension ExperimentRun {
         } catch {
             return inconclusive(error.message)
         }
-        await self.loop.wait(atMost: verify.timeout) { process.status != nil || self.isInterrupted }
+        process.onExit = { [changes] in changes.notify() }
+        await self.changes.wait(atMost: verify.timeout) {
+            process.status != nil || self.isInterrupted
+        }
         var outcome = VerifyOutcome(
             command: verify.command,
             result: process.status == 0 ? .passed : .failed,
