@@ -28,9 +28,14 @@ extension Node {
         if self.context.requests.calls.count > 0 || !self.context.requests.awaitingCatalog.isEmpty {
             self.context.timers.recordActivity(now: now)
         }
-        self.context.timers.requestPeriodicTick(now: now)
-        if let loss = self.context.turn.peers.liveness.nextLoss {
-            self.context.timers.requestTick(after: max(now, loss))
+        let loss = self.context.turn.peers.liveness.nextLoss
+        self.context.timers.requestPeriodicTick(
+            now: now,
+            alignedBefore: self.context.settings.minimizesWakeUps ? loss ?? .distantFuture : .zero
+        )
+        if let loss { self.context.timers.requestTick(after: max(now, loss)) }
+        if let release = self.context.turn.scheduler.nextRelease {
+            self.context.timers.requestTick(after: max(now, release))
         }
         return self.context.timers.nextTick
     }
@@ -47,8 +52,12 @@ extension Node {
         if !self.context.catalog.nodeList.isBalanced || self.autoSplit.sizeScanner.current != nil {
             return true
         }
-        if !self.triggers.readers.isEmpty || self.context.admission.isThrottling { return true }
-        return !self.context.settings.replicationDelay.isNone
+        if self.context.admission.isThrottling
             || self.context.drain.isDraining(self.context.settings.id, now: now)
+        {
+            return true
+        }
+        return self.context.settings.minimizesWakeUps
+            ? self.triggers.hasPendingWork(self.context.groups) : !self.triggers.readers.isEmpty
     }
 }

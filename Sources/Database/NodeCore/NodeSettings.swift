@@ -51,6 +51,11 @@ public struct NodeSettings: Sendable {
     public var shippedBytesMax = RaftGroupLimits.shippedBytesMax
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
+    /// Whether an active node aligns its periodic ticks with its peers', and polls triggers that
+    /// have caught up only in reconcile rounds.
+    ///
+    /// It is set on real nodes and in wild simulations.
+    public var minimizesWakeUps = false
     /// The speed-up of long timeouts; `expiryPeriod` and `shardLimits` are already scaled.
     public var timeScale = TimeScale.real
     /// How often each partition looks for expired items.

@@ -6,8 +6,9 @@ import RaftGroups
 /// The monotonic clock is divided into slots of ``FailoverTiming/tick``. Work with a period of n
 /// slots is due in the first tick at or after each multiple of n, so skipped ticks do not delay it.
 ///
-/// An active node's slots begin early by a random `lead`: followers that tick at the same instant
-/// would split their votes. Idle nodes tick without it, so the heartbeats of a region coincide.
+/// A node's slots begin early by a random `lead`: followers that tick at the same instant would
+/// split their votes. Periodic ticks that start no election omit it, so the heartbeats of all nodes
+/// coincide.
 struct NodeTimers {
     /// Slots between two reconcile rounds.
     static let round = FailoverTiming.reconcile / FailoverTiming.tick
@@ -78,14 +79,18 @@ struct NodeTimers {
     }
 
     /// Requests a tick for the next heartbeat, and for the next reconcile round if one is needed.
-    mutating func requestPeriodicTick(now: Instant) {
+    ///
+    /// An active node omits its lead only if the tick's slot ends before `limit`, from which on a
+    /// tick may detect a lost peer.
+    mutating func requestPeriodicTick(now: Instant, alignedBefore limit: Instant) {
         let isActive = now < self.activeUntil
         let period = isActive || self.needsRounds ? Self.round : Self.longRound
         let slot = min(
             self.nextHeartbeatSlot(now: now),
             Self.nextMultiple(of: period, after: self.slot)
         )
-        self.scheduleTick(atSlot: slot, earlyBy: isActive ? self.lead : 0)
+        let isAligned = !isActive || (slot + 1) * FailoverTiming.tick < limit.nanoseconds
+        self.scheduleTick(atSlot: slot, earlyBy: isAligned ? 0 : self.lead)
     }
 
     private mutating func scheduleTick(atSlot slot: UInt64, earlyBy lead: Nanoseconds) {

@@ -1,3 +1,4 @@
+import GlobalReplication
 public import Primitives
 
 /// Tracks which of a node's replicas need a flush, a tick or a commit notification.
@@ -16,6 +17,8 @@ public struct ReplicaScheduler {
     public private(set) var committing: [RaftGroupReplica] = []
     /// The groups to reload after the turn commits, because a snapshot finished or was abandoned.
     public private(set) var installed: [PartitionID] = []
+    /// The earliest time at which the replication delay may release a change; nil if it holds none.
+    public private(set) var nextRelease: Instant?
 
     public mutating func markDirty(_ group: RaftGroupReplica) {
         guard !group.isDirty else { return }
@@ -55,6 +58,10 @@ public struct ReplicaScheduler {
         self.ticking.append(group)
     }
 
+    mutating func requestRelease(at instant: Instant) {
+        self.nextRelease = min(self.nextRelease ?? instant, instant)
+    }
+
     mutating func addStoreCommitWaiter(_ group: RaftGroupReplica) { self.committing.append(group) }
 
     mutating func markSnapshotEnded(_ group: PartitionID) { self.installed.append(group) }
@@ -78,6 +85,15 @@ public struct ReplicaScheduler {
         self.ticking.removeAll(keepingCapacity: true)
         for group in taken { group.needsTicks = false }
         return taken
+    }
+
+    /// Returns whether ``nextRelease`` has come, and clears it if so.
+    ///
+    /// The caller must then call ``PartitionReplica/releaseDelayedChanges(_:)`` on every partition.
+    public mutating func takeDueRelease(now: Instant) -> Bool {
+        guard let release = self.nextRelease, release <= now else { return false }
+        self.nextRelease = nil
+        return true
     }
 
     /// Notifies the groups that applied entries that the turn's batch is durable.
@@ -104,6 +120,13 @@ public struct ReplicaScheduler {
                 isTicking || !group.needsTicks,
                 "group \(group.id.number) gets no ticks"
             )
+            for region in (group as? PartitionReplica)?.feed.regions ?? [] {
+                guard let held = region.stream.heldUntil else { continue }
+                broken.recordUnless(
+                    self.nextRelease ?? .distantFuture <= held,
+                    "group \(group.id.number) gets no tick to release its delayed changes"
+                )
+            }
         }
         return broken.list
     }

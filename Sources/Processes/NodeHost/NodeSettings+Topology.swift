@@ -24,6 +24,7 @@ extension NodeSettings {
             seed: UInt64(member.id.index) &+ makeRandomSeed()
         )
         self.replicationDelay = options.replicationDelay ?? topology.replication
+        self.minimizesWakeUps = true
         self.isImmediate = topology.tables.isImmediate
         self.controlPlaneDelay = topology.tables.controlPlaneDelay
         let scaled = topology.withTimeScale(options.time).tables

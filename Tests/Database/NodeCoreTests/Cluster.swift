@@ -43,6 +43,7 @@ extension Cluster {
         product.replicationFactor = plan.replicationFactor
         product.partitionsPerTable = plan.partitionsPerTable
         product.replicationDelay = plan.replicationDelay
+        product.minimizesWakeUps = true
         product.transport = .bytes
         product.turnMax = .microseconds(60)
         self.init(product, seed: plan.seed, adjust: plan.tune)

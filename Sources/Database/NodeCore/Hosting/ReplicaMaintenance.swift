@@ -12,10 +12,7 @@ import RaftGroups
 enum ReplicaMaintenance {
     /// Runs the timers of replication, shared logs, indexes, streams and archives.
     static func runChangeFeedTimers(_ context: inout NodeContext) {
-        // Changes may still be held by a delay that has since been removed.
-        if !context.settings.replicationDelay.isNone
-            || context.timers.isPeriodicWorkDue(everySlots: 25)
-        {
+        if context.turn.scheduler.takeDueRelease(now: context.turn.now) {
             for case let group? in context.groups.partitions {
                 group.releaseDelayedChanges(&context.turn)
             }

@@ -68,6 +68,14 @@ struct TriggerController {
         self.pollStreamsAndInvokeFunctions(catalog, groups, &turn, &outbox)
     }
 
+    /// Returns whether any reader has work that cannot wait for the next reconcile round.
+    func hasPendingWork(_ groups: RaftReplicaRegistry) -> Bool {
+        self.readers.indices.contains { index in
+            guard let group = groups[partition: self.readers[index].partition] else { return false }
+            return self.readers[index].hasPendingWork(in: group)
+        }
+    }
+
     /// Replaces the rules for duplicate deliveries; a rule that stays keeps its counters.
     mutating func setDuplicateRules(_ rules: [DuplicateDeliveryRule]) {
         self.duplicateRules = rules.map { rule in

@@ -62,6 +62,13 @@ public struct TriggerStreamReader: Sendable {
     /// The IDs of the calls in flight.
     var calls: [UInt64] { self.lanes.compactMap(\.call) }
 
+    /// Returns whether there are entries to read, changes to deliver, a tumbling window to close or
+    /// a position to checkpoint.
+    func hasPendingWork(in group: PartitionReplica) -> Bool {
+        self.read.entry <= group.partition.storeCursor.index || !self.lanes.allSatisfy(\.isEmpty)
+            || self.window != nil || self.seen > self.lastCheckpoint.position
+    }
+
     // MARK: Reading
 
     private var hasRoom: Bool {

@@ -276,9 +276,7 @@ extension PartitionReplica {
             batch.start.index == self.feed.regions[index].stream.read.index,
             "a batch starts at the read cursor of its stream"
         )
-        if let instant = batch.heldUntil {
-            self.feed.regions[index].stream.delaySending(until: instant)
-        }
+        if let instant = batch.heldUntil { self.delayChanges(index, until: instant, &turn) }
         guard batch.cursor.index >= batch.plan.from else {
             if batch.heldUntil != nil || batch.isBlocked { return false }
             if batch.plan.from <= self.logBounds.base.index.value,
@@ -494,11 +492,20 @@ extension PartitionReplica {
         turn.scheduler.markDirty(self)
     }
 
-    /// Resumes the streams whose replication delay has elapsed.
+    /// Suspends a region's stream until the release time of its next change.
+    func delayChanges(_ index: Int, until instant: Instant, _ turn: inout EventLoopContext) {
+        self.feed.regions[index].stream.delaySending(until: instant)
+        turn.scheduler.requestRelease(at: instant)
+    }
+
+    /// Resumes the streams whose replication delay has elapsed, and schedules the others again.
     public func releaseDelayedChanges(_ turn: inout EventLoopContext) {
-        for index in self.feed.regions.indices
-        where self.feed.regions[index].stream.resumeSendingIfDue(now: turn.now) {
-            turn.scheduler.markDirty(self)
+        for index in self.feed.regions.indices {
+            if self.feed.regions[index].stream.resumeSendingIfDue(now: turn.now) {
+                turn.scheduler.markDirty(self)
+            } else if let instant = self.feed.regions[index].stream.heldUntil {
+                turn.scheduler.requestRelease(at: instant)
+            }
         }
     }
 

@@ -78,7 +78,7 @@ extension PartitionReplica {
         )
         self.feed.regions[index].early.scanned = scanned
         for change in found { self.feed.regions[index].early.enqueue(change, &turn.random) }
-        if let heldUntil { self.feed.regions[index].stream.delaySending(until: heldUntil) }
+        if let heldUntil { self.delayChanges(index, until: heldUntil, &turn) }
         if budget <= 0 { turn.scheduler.flushLater(self) }
     }
 

@@ -51,6 +51,8 @@ public struct ClusterPlan: Equatable, Sendable {
     public var syncTime: Nanoseconds = 0
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
+    /// Whether the nodes align their periodic ticks and let triggers sleep, as real nodes do.
+    public var minimizesWakeUps = false
     /// Whether the nodes run in immediate mode.
     public var isImmediate = false
     /// The factor by which long timeouts are accelerated.

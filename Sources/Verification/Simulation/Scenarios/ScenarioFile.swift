@@ -193,6 +193,7 @@ extension ClusterPlan {
             "replicationJitter": .integer(self.replicationDelay.jitter),
             "replicationTail": .integer(self.replicationDelay.tail),
             "time": .integer(self.time.factor), "immediate": .bool(self.isImmediate),
+            "minimizesWakeUps": .bool(self.minimizesWakeUps),
         ]
     }
 
@@ -228,6 +229,7 @@ extension ClusterPlan {
         self.replicationDelay.delay = json["replicationDelay"]?.uint64 ?? 0
         self.replicationDelay.jitter = json["replicationJitter"]?.uint64 ?? 0
         self.replicationDelay.tail = json["replicationTail"]?.uint64 ?? 0
+        self.minimizesWakeUps = json["minimizesWakeUps"] == .bool(true)
         self.isImmediate = json["immediate"] == .bool(true)
         self.time = json["time"]?.uint64.flatMap(TimeScale.init(factor:)) ?? .real
         guard self.links.count == regions.count,

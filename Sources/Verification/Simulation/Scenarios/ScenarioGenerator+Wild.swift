@@ -21,6 +21,7 @@ extension ScenarioGenerator {
     /// Many requests, many keys or large items, and the faults that other seeds lack.
     mutating func addHeavyLoadAndRareFaults(to scenario: inout Scenario, overrides given: Overrides)
     {
+        scenario.plan.minimizesWakeUps = true
         switch self.random.next(below: 4) {
         case 0:
             scenario.workload.rate = given.rate ?? self.randomLogUniformDuration(400, 1_000)

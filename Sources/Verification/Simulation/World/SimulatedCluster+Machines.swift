@@ -18,6 +18,7 @@ extension SimulatedCluster {
         )
         settings.replicationDelay = self.plan.replicationDelay
         settings.distances = RegionDistances(self.plan.links.map { $0.map(\.latency) })
+        settings.minimizesWakeUps = self.plan.minimizesWakeUps
         settings.isImmediate = self.plan.isImmediate
         settings.timeScale = self.plan.time
         settings.expiryPeriod = min(
