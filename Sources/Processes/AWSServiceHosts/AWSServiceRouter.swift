@@ -61,10 +61,7 @@ public import Primitives
 
     /// Ticks the hosts, in the order in which they were added, until the cluster stops.
     public func startTicking(until isStopping: @escaping () -> Bool) {
-        self.context.loop.startTimer(
-            afterNanoseconds: Self.interval,
-            everyNanoseconds: Self.interval
-        ) {
+        self.context.loop.startAlignedTimer(everyNanoseconds: Self.interval) {
             guard !isStopping() else { return }
             let now = self.context.now
             for host in self.hosts { host.tick(now: now) }

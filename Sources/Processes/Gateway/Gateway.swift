@@ -117,8 +117,7 @@ public final class Gateway {
             self.listeners += try self.loop.listenOnLocalhost(port: port, onAccept: accept)
         }
         let interval = self.limits.timeouts.sweepInterval
-        self.sweeper = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval)
-        {
+        self.sweeper = self.loop.startAlignedTimer(everyNanoseconds: interval) {
             self.closeStalledClients()
         }
         if let global = self.global {

@@ -84,7 +84,7 @@ public final class NodeHTTPServer {
     public func listen(port: UInt16) throws(LoopError) {
         self.listener = try self.loop.listen(port: port) { [unowned self] in self.accept($0) }
         let interval = self.limits.timeouts.sweepInterval
-        self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.loop.startAlignedTimer(everyNanoseconds: interval) {
             [unowned self] in self.closeStalledClients()
         }
     }

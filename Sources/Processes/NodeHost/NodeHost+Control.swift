@@ -24,7 +24,7 @@ extension NodeHost {
         guard routes.checkControlHeader(isPresent: request.hasControlHeader) else { return }
         // The supervisor polls these two every second.
         routes.serveAsync(NodeAPI.changes, self.serveReplicationProgress)
-        routes.serveAsync(NodeAPI.usage, self.reportUsage)
+        routes.serveAsync(NodeAPI.usage, reusing: &self.lastUsageRequest, self.reportUsage)
         guard !routes.hasMatched else { return }
         routes.serve(NodeAPI.status, self.reportStatus)
         routes.serve(NodeAPI.lag, self.reportReplicationLag)

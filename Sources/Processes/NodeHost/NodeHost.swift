@@ -1,4 +1,5 @@
 import Ciphers
+import ControlAPI
 import DynamoAPI
 import EventLoop
 import History
@@ -53,6 +54,7 @@ public final class NodeHost {
     @exclusivity(unchecked) var arrivals = ReceivedLinkProbes()
     @exclusivity(unchecked) var peerClocks = PeerClockOffsets()
     @exclusivity(unchecked) var usageBuffer = UsageReportBuffer()
+    var lastUsageRequest = LastRequest<NodeAPI.UsageMetricsRequest>()
     var lastChanges: CachedReplicationReport?
     /// Whether a copy of the item store is in progress.
     var isCopying = false

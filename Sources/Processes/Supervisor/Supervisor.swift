@@ -139,12 +139,12 @@ import Timeline
         if cluster.options.restartsNodes {
             MainLoop.startTask { await self.faults.starter.restartCrashedNodesUntilStopped() }
         }
-        cluster.loop.startTimer(afterNanoseconds: 1_000_000_000, everyNanoseconds: 1_000_000_000) {
+        cluster.loop.startAlignedTimer(everyNanoseconds: 1_000_000_000) {
             if !cluster.isStopping { processes.reconcile() }
         }
         // Reports allocate in bursts, and the allocator would keep the pages of the largest.
         let trimInterval: UInt64 = 10_000_000_000
-        cluster.loop.startTimer(afterNanoseconds: trimInterval, everyNanoseconds: trimInterval) {
+        cluster.loop.startAlignedTimer(everyNanoseconds: trimInterval) {
             CurrentProcess.releaseFreeHeap()
         }
     }

@@ -4,6 +4,8 @@ import CUV
 public final class LoopTimer: LibuvHandle {
     private var body: (() -> Void)?
     private let repeats: Bool
+    /// The period in milliseconds at whose multiples the timer fires; nil for other timers.
+    private var alignedPeriod: UInt64?
 
     private init(_ state: EventLoopSharedState, repeats: Bool, _ body: @escaping () -> Void) {
         self.body = body
@@ -23,6 +25,24 @@ public final class LoopTimer: LibuvHandle {
         timer.register()
         let delay = state.timerDelayMilliseconds(for: after)
         let interval = every.map { max(1, $0.roundedUpToMilliseconds) } ?? 0
+        timer.arm(delay: delay, interval: interval)
+        return timer
+    }
+
+    static func startAligned(
+        _ state: EventLoopSharedState,
+        every: UInt64,
+        _ body: @escaping () -> Void
+    ) -> LoopTimer {
+        let timer = self.start(state, after: every, every: every, body)
+        timer.alignedPeriod = max(1, every.roundedUpToMilliseconds)
+        timer.realign()
+        return timer
+    }
+
+    /// Both arguments are in milliseconds.
+    private func arm(delay: UInt64, interval: UInt64) {
+        guard let handle = self.pointer(as: uv_timer_t.self) else { return }
         uv_timer_start(
             handle,
             {
@@ -31,7 +51,14 @@ public final class LoopTimer: LibuvHandle {
             delay,
             interval
         )
-        return timer
+    }
+
+    /// Arms an aligned timer for its next multiple; libuv's own repetition drifts.
+    private func realign() {
+        guard let period = self.alignedPeriod, self.isOpen else { return }
+        uv_update_time(self.state.loop)
+        let now = (uv_now(self.state.loop) * 1_000_000 &+ self.state.origin) / 1_000_000
+        self.arm(delay: period - now % period, interval: period)
     }
 
     /// Stops the timer permanently; idempotent and safe inside its own callback.
@@ -42,7 +69,7 @@ public final class LoopTimer: LibuvHandle {
 
     private func handleExpiration() {
         guard let body = self.body else { return }
-        if !self.repeats { self.cancel() }
+        if self.repeats { self.realign() } else { self.cancel() }
         self.state.isInTimers = true
         body()
         self.state.isInTimers = false
@@ -64,6 +91,16 @@ extension EventLoop {
         _ body: @escaping () -> Void
     ) -> LoopTimer {
         LoopTimer.start(self.state, after: afterNanoseconds, every: everyNanoseconds, body)
+    }
+
+    /// Calls `body` whenever ``now`` reaches a multiple of a period, to the millisecond.
+    ///
+    /// Aligned timers share their wake-ups, also across processes. The first call may come at once.
+    @discardableResult
+    public func startAlignedTimer(everyNanoseconds: UInt64, _ body: @escaping () -> Void)
+        -> LoopTimer
+    {
+        LoopTimer.startAligned(self.state, every: everyNanoseconds, body)
     }
 }
 

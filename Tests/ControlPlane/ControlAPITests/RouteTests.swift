@@ -73,6 +73,27 @@ import Testing
         #expect(statuses == [status])
     }
 
+    @Test func polledRouteDecodesEveryRequestThatDiffers() {
+        var last = LastRequest<Filter>()
+        var (served, statuses): ([String], [Int]) = ([], [])
+        let polls = [
+            ("a", "1"), ("a", "1"), ("b", "1"), ("b", "2"), ("b", "x"), ("b", "x"), ("b", "2"),
+        ]
+        for (name, limit) in polls {
+            let query = ArraySlice("limit=\(limit)".utf8)
+            var routes = RouteDispatcher(.get, "/tables/\(name)", query: query, body: []) {
+                status,
+                _ in statuses.append(status)
+            }
+            routes.serveAsync(self.get, reusing: &last) { filter, reply in
+                served.append("\(filter.name)\(filter.limit ?? 0)")
+                reply.send(.init())
+            }
+        }
+        #expect(served == ["a1", "a1", "b1", "b2", "b2"])
+        #expect(statuses == [200, 200, 200, 200, 400, 400, 200])
+    }
+
     @Test(arguments: [HTTPMethod.get, .post], [false, true])
     func postNeedsTheControlHeader(method: HTTPMethod, isPresent: Bool) {
         var statuses: [Int] = []

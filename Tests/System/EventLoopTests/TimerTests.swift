@@ -30,6 +30,24 @@ struct TimerTests {
         #expect(elapsed >= delay)
     }
 
+    @Test("an aligned timer fires at most once in each period of the clock, until it is cancelled")
+    func aligned() throws {
+        let loop = try EventLoop()
+        let period: UInt64 = 20_000_000
+        var periods = [loop.now / period]
+        var timer: LoopTimer?
+        timer = loop.startAlignedTimer(everyNanoseconds: period) {
+            // A busy machine can delay this reading, so only its lower bound is certain.
+            #expect(loop.now / period >= periods[0] + UInt64(periods.count))
+            periods.append(loop.now / period)
+            guard periods.count == 6 else { return }
+            timer?.cancel()
+            loop.startTimer(afterNanoseconds: 2 * period) { loop.stop() }
+        }
+        run(loop)
+        #expect(periods.count == 6)
+    }
+
     @Test("a repeating timer fires until it is cancelled, even by itself")
     func repeating() throws {
         let loop = try EventLoop()

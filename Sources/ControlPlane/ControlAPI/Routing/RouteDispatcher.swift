@@ -38,6 +38,16 @@ public struct RouteReply<Response: Codable> {
     public func fail(_ error: APIError) { self.respond(.failure(error)) }
 }
 
+/// The last request that a route decoded, which saves decoding a poll that repeats it.
+public struct LastRequest<Request> {
+    fileprivate var path = ""
+    fileprivate var query: [(name: String, value: String)] = []
+    fileprivate var body: [UInt8] = []
+    fileprivate var decoded: Request?
+
+    public init() {}
+}
+
 /// Passes one request to the handler of the first route that matches it.
 ///
 /// A server calls `serve` for each of its routes, and then ``rejectIfUnmatched(indexPath:)``. A
@@ -122,6 +132,23 @@ public struct RouteDispatcher {
         guard self.match(route.pattern), let request = self.decodeOrReject(route) else { return }
         let reply = RouteReply<Response>(respond: self.respond)
         do throws(APIError) { try handle(request, reply) } catch { reply.fail(error) }
+    }
+
+    /// Serves a polled route, and decodes the request only if it differs from `last`.
+    public mutating func serveAsync<Request, Response>(
+        _ route: Route<Request, Response>,
+        reusing last: inout LastRequest<Request>,
+        _ handle: (Request, RouteReply<Response>) -> Void
+    ) {
+        guard self.match(route.pattern) else { return }
+        if last.decoded == nil || last.path != self.path || last.body != self.body
+            || !last.query.elementsEqual(self.query, by: ==)
+        {
+            (last.path, last.query, last.body) = (self.path, self.query, self.body)
+            last.decoded = self.decodeOrReject(route)
+        }
+        guard let request = last.decoded else { return }
+        handle(request, RouteReply(respond: self.respond))
     }
 
     /// Serves the route that has matched with a handler that can suspend.

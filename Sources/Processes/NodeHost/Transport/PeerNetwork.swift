@@ -145,10 +145,7 @@ public final class PeerNetwork {
             [unowned self] connection in
             self.accept(connection)
         }
-        self.loop.startTimer(
-            afterNanoseconds: Self.shrinkInterval,
-            everyNanoseconds: Self.shrinkInterval
-        ) { [unowned self] in
+        self.loop.startAlignedTimer(everyNanoseconds: Self.shrinkInterval) { [unowned self] in
             for stream in self.incoming { stream.shrinkBuffer() }
         }
         self.dialAll()
