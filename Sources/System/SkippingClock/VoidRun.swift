@@ -26,7 +26,8 @@ public struct VoidRun: Equatable, Sendable {
             switch escape {
             case .noLibrary: "cannot load the clock's library, like any static program"
             case .timedSystemCall(let number):
-                "gives the kernel a timeout directly (system call \(number)), as Go programs do"
+                "gives the kernel a timeout directly (system call \(number)), as Go programs and "
+                    + "DNS lookups do"
             case .hidden: "hides its system calls, or this system forbids ptrace"
             case .wakeSignal: "handles or blocks SIGURG, as Go programs do"
             case .kernelTimer: "sets a kernel timer that the clock cannot move"

@@ -121,6 +121,16 @@ static void check_local_peer(int socket, const struct sockaddr_un *address, sock
   atoll_escape(ATOLL_ESCAPE_OUTSIDE_SERVER, path + !*path);
 }
 
+// Some resolvers do not connect their socket.
+ssize_t HOOK(sendto)(int socket, const void *bytes, size_t count, int flags,
+                     __CONST_SOCKADDR_ARG argument, socklen_t size) {
+  const struct sockaddr *address = argument.__sockaddr__;
+  ssize_t result = REAL(sendto)(socket, bytes, count, flags, address, size);
+  if (result >= 0 && address && is_internet(address->sa_family) && ON_CLOCK)
+    check_internet_peer(socket, address);
+  return result;
+}
+
 // A server outside the run works while the run looks idle.
 int HOOK(connect)(int socket, __CONST_SOCKADDR_ARG argument, socklen_t size) {
   const struct sockaddr *address = argument.__sockaddr__;
