@@ -111,7 +111,11 @@ public struct ServiceOracle {
     ///
     /// Under throttling, such a run of failures is chance, which a retry would have overcome.
     private func worstCustomer(_ ledger: Ledger) -> Bounds {
-        guard let count = self.scenario.deployment?.customerCount else { return Bounds(0, 0) }
+        guard let deployment = self.scenario.deployment else { return Bounds(0, 0) }
+        let count = deployment.customerCount
+        // Customers without a cached response or a connection are alike, so a success of one shows
+        // that the others had service between their calls.
+        let areAlike = deployment.ttl == 0 && deployment.keepAlive == 0
         let isChance = { (operation: Ledger.Operation, shareMax: Double) in
             self.scenario.faults.contains {
                 guard case .throttling(let share) = $0.kind else { return false }
@@ -126,7 +130,8 @@ public struct ServiceOracle {
                 let from = max(self.start, own[..<run.startIndex].last?.arrival ?? 0)
                 worst.high = max(worst.high, (run.last?.end ?? self.end) - from)
             }
-            for run in own.split(whereSeparator: { !self.wasLate($0) || isChance($0, 1) }) {
+            let witnesses = areAlike ? ledger.operations.filter { $0.arrival < self.end } : own
+            for run in witnesses.split(whereSeparator: { !self.wasLate($0) || isChance($0, 1) }) {
                 // The service may have recovered unseen between two faults.
                 let episodes = Dictionary(grouping: run.map(\.arrival)) { time in
                     self.scenario.faults.count { $0.from <= time }
