@@ -54,7 +54,7 @@ final class LinuxClockHost: ClockHost {
             return PublishedTimer(
                 process: timer.owner,
                 deadline: ClockDeadline(time: timer.deadline, length: timer.length),
-                isConnection: timer.kind == ATOLL_TIMER_CONNECTION
+                listener: timer.kind == ATOLL_TIMER_CONNECTION ? timer.listener : nil
             )
         }
     }

@@ -30,7 +30,7 @@ public struct VoidRun: Equatable, Sendable {
                     + "DNS lookups do"
             case .hidden: "hides its system calls, or this system forbids ptrace"
             case .wakeSignal: "handles or blocks SIGURG, as Go programs do"
-            case .kernelTimer: "sets a kernel timer that the clock cannot move"
+            case .kernelTimer: "depends on a kernel timer that the clock cannot move"
             case .socketTimeout: "sets a socket timeout that the kernel keeps in real time"
             case .outsideServer(let address): "connects to a server outside the run (\(address))"
             case .lateMessage: "received a message only after the clock had jumped past it"

@@ -38,6 +38,7 @@ public final class ClockController {
 
     /// The longest real time between two updates of the clock while threads run.
     private static let updateInterval: Int64 = 1_000_000
+    private static let stalledConnectionInterval: Int64 = 1_000_000_000
     private static let ignoredWakesMax = 2_000
 
     private let host: any ClockHost
@@ -85,9 +86,7 @@ public final class ClockController {
         self.host.confirmSearch()
         self.pace.recordIdle()
         var isWritingOutput = false
-        self.keepsRealTime = self.host.timers.contains {
-            $0.isConnection && self.canRun(process: $0.process)
-        }
+        self.keepsRealTime = self.timers.contains { $0.listener != nil }
         for process in self.processes {
             process.hasRun = false
             for thread in process.threads where !thread.isStopped {
@@ -149,8 +148,8 @@ public final class ClockController {
         if process.threads.isEmpty { self.processes.removeAll { $0 === process } }
     }
 
-    private func canRun(process id: Int32) -> Bool {
-        self.processes.contains { $0.id == id && !$0.threads[0].isStopped }
+    private func isStopped(process id: Int32) -> Bool {
+        self.processes.contains { $0.id == id && $0.threads[0].isStopped }
     }
 
     // MARK: Scanning
@@ -238,8 +237,24 @@ public final class ClockController {
 
     // MARK: Deadlines
 
+    /// The timers of the processes that can run.
+    private var timers: [PublishedTimer] {
+        self.host.timers.compactMap { timer in
+            guard !self.isStopped(process: timer.process),
+                self.processes.contains(where: { $0.id == timer.process })
+            else { return nil }
+            guard let listener = timer.listener, self.isStopped(process: listener) else {
+                return timer
+            }
+            // No attempt can succeed, so it is enough to see now and then whether it has ended.
+            let length = Self.stalledConnectionInterval
+            let deadline = ClockDeadline(time: timer.deadline.time + length, length: length)
+            return PublishedTimer(process: timer.process, deadline: deadline, listener: nil)
+        }
+    }
+
     private func collectDeadlines() -> [ClockDeadline] {
-        var deadlines = self.host.timers.filter { self.canRun(process: $0.process) }.map(\.deadline)
+        var deadlines = self.timers.map(\.deadline)
         for process in self.processes {
             for thread in process.threads where !thread.isStopped {
                 if let deadline = self.host.publishedWait(of: thread.name).deadline {
@@ -257,7 +272,7 @@ public final class ClockController {
     private func wakeDueThreads() -> Outcome? {
         let now = self.host.virtualTime
         var outcome: Outcome?
-        for timer in self.host.timers where timer.deadline.time <= now {
+        for timer in self.timers where timer.deadline.time <= now {
             guard let process = self.processes.first(where: { $0.id == timer.process }) else {
                 continue
             }

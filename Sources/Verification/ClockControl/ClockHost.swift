@@ -44,11 +44,11 @@ public struct PublishedWait: Sendable {
 public struct PublishedTimer: Sendable {
     public let process: Int32
     public let deadline: ClockDeadline
-    /// Whether it stands for a connection attempt, which the kernel repeats in real time.
-    public let isConnection: Bool
+    /// The process that listens, if this stands for a connection attempt that the kernel repeats.
+    public let listener: Int32?
 
-    public init(process: Int32, deadline: ClockDeadline, isConnection: Bool) {
-        (self.process, self.deadline, self.isConnection) = (process, deadline, isConnection)
+    public init(process: Int32, deadline: ClockDeadline, listener: Int32?) {
+        (self.process, self.deadline, self.listener) = (process, deadline, listener)
     }
 }
 

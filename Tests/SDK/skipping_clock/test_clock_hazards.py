@@ -149,6 +149,27 @@ print(time.monotonic() - start)
     assert 0.5 < result(python(code)) < 600
 
 
+@pytest.mark.parametrize(("timeout", "status"), [(100, 0), (3600, VOID)])
+def test_connecting_to_a_frozen_server_skips_until_the_kernel_would_give_up(timeout, status):
+    code = f"""
+server = socket.socket()
+server.bind(("127.0.0.1", 0))
+if (child := os.fork()) == 0:
+    server.listen(0)
+    os.kill(os.getpid(), signal.SIGSTOP)
+os.waitpid(child, os.WUNTRACED)
+clients = [socket.socket() for _ in range(4)]
+clients[0].connect(server.getsockname())
+for client in clients[1:]:
+    client.settimeout({timeout})
+    assert client.connect_ex(server.getsockname()) != 0
+    client.close()
+"""
+    # In real time, the three attempts would exceed the test's timeout.
+    done = python(code)
+    assert done.returncode == status and ("kernel timer" in done.stderr) == (status == VOID)
+
+
 def test_files_get_virtual_times(tmp_path):
     code = """
 time.sleep(3600)
@@ -213,7 +234,7 @@ ESCAPES = {
         "timer_t id; timer_create(CLOCK_REALTIME, &(struct sigevent){.sigev_notify = SIGEV_NONE},"
         " &id);",
         [],
-        "sets a kernel timer",
+        "depends on a kernel timer",
     ),
     "signal-handler": ("signal(SIGURG, exit);", [], "handles or blocks SIGURG"),
     "blocked-signal": (

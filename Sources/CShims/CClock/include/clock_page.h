@@ -62,6 +62,9 @@ typedef struct {
   // The deadline is -1 while the controller sends the signal, and INT64_MAX after the last one.
   int64_t id, deadline, length, interval;
   void *signal_value;
+  // For a connection attempt: the process that listens, and the clock's lead at the start.
+  int32_t listener;
+  int64_t started_at, lead_at_start;
 } atoll_clock_timer;
 
 typedef struct {
@@ -79,7 +82,8 @@ typedef struct {
   char library_path[64], page_path[64], controller_path[64];
   // The paths to delete if the run is void, each followed by a zero byte.
   char leftovers[ATOLL_CLOCK_LEFTOVER_BYTES];
-  bool listening_ports[65536];
+  // The process that last listened on each TCP port, or 0.
+  int32_t listeners[65536];
   // Counts the notifications of condition variables, by a hash of their addresses.
   uint32_t notifications[65536];
   atoll_clock_timer timers[ATOLL_CLOCK_TIMERS];

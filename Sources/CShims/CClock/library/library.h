@@ -58,7 +58,7 @@ long atoll_wait_on_futex(long arguments[6]);
 
 void atoll_reset_timers(bool is_new_process);
 void atoll_fire_timers(void);
-void atoll_track_connection(int socket);
+void atoll_track_connection(int socket, int port);
 bool atoll_is_connecting(int socket);
 void atoll_check_message(int socket);
 

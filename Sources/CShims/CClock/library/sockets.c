@@ -66,7 +66,7 @@ int HOOK(listen)(int socket, int backlog) {
     // The port has the same offset in both families.
     struct sockaddr_in6 own = {0};
     if (ON_CLOCK) getsockname(socket, (struct sockaddr *)&own, &(socklen_t){sizeof own});
-    if (is_internet(own.sin6_family)) atoll_page->listening_ports[ntohs(own.sin6_port)] = true;
+    if (is_internet(own.sin6_family)) atoll_page->listeners[ntohs(own.sin6_port)] = getpid();
     if (attempt > 0) return 0;
     int result = REAL(listen)(socket, backlog);
     // A socket that was not bound gets its port only now.
@@ -95,8 +95,8 @@ static void check_internet_peer(int socket, const struct sockaddr *address) {
   } else if (is_loopback(address)) {
     // On loopback the kernel has accepted or refused the connection by now, unless a queue is full.
     if (!read_tcp_info(socket, &info) || info.tcpi_state == TCP_CLOSE) return;
-    if (atoll_page->listening_ports[port]) {
-      if (info.tcpi_state == TCP_SYN_SENT) atoll_track_connection(socket);
+    if (atoll_page->listeners[port]) {
+      if (info.tcpi_state == TCP_SYN_SENT) atoll_track_connection(socket, port);
       return;
     }
     for (int64_t end = atoll_real_time() + SECOND / 10; atoll_real_time() < end;)

@@ -101,6 +101,7 @@ static int exchange(int kind, int64_t id, bool is_absolute, const struct itimers
     if (timer->interval && timer->interval < timer->length) timer->length = timer->interval;
     struct posix_timer *source = kind == ATOLL_TIMER_POSIX ? find_posix_timer((timer_t)id) : NULL;
     timer->signal = source ? source->signal : kind == ATOLL_TIMER_ALARM ? SIGALRM : 0;
+    timer->started_at = atoll_now(), timer->lead_at_start = timer->started_at - atoll_real_time();
     timer->signal_value = source ? source->value.sival_ptr : NULL;
     ATOLL_STORE(timer->deadline, deadline);
   }
@@ -114,6 +115,16 @@ static bool is_due(const atoll_clock_timer *timer, int64_t now) {
   return timer->owner == own_pid && !timer->signal && deadline > 0 && deadline <= now;
 }
 
+// Returns whether the attempt goes on.
+static bool check_connection(const atoll_clock_timer *timer, int64_t now) {
+  if (!atoll_is_connecting(timer->id)) return false;
+  // The kernel gives up after 127 s of real time, which the clock must not have skipped.
+  int64_t skipped = now - atoll_real_time() - timer->lead_at_start;
+  if (now - timer->started_at > 120 * SECOND && skipped > 5 * SECOND)
+    atoll_escape(ATOLL_ESCAPE_KERNEL_TIMER, "");
+  return true;
+}
+
 void atoll_fire_timers(void) {
   int64_t now = atoll_now(), next;
   FOR_OWN_TIMERS(timer) if (is_due(timer, now)) {
@@ -123,7 +134,7 @@ void atoll_fire_timers(void) {
     if (is_due(timer, now)) {
       uint64_t count = atoll_clock_expire(timer, timer->deadline, now, &next);
       bool exists = timer->kind == ATOLL_TIMER_CONNECTION
-                        ? atoll_is_connecting(timer->id)
+                        ? check_connection(timer, now)
                         : REAL(syscall)(SYS_ioctl, timer->id, SET_TICKS, &count) == 0;
       if (exists && next != NEVER) ATOLL_STORE(timer->deadline, next);
       else release(timer);
@@ -132,10 +143,13 @@ void atoll_fire_timers(void) {
   }
 }
 
-// The controller keeps to real time while this entry exists, because the kernel's retries do.
-void atoll_track_connection(int socket) {
+// The controller keeps to real time while this entry exists, because the kernel's retries do. It
+// still skips while the listener is stopped, because then no retry can succeed.
+void atoll_track_connection(int socket, int port) {
   struct timespec period = {0, 5000000};
   exchange(ATOLL_TIMER_CONNECTION, socket, false, &(struct itimerspec){period, period}, NULL);
+  FOR_OWN_TIMERS(timer) if (timer->kind == ATOLL_TIMER_CONNECTION && timer->id == socket)
+    timer->listener = atoll_page->listeners[port];
 }
 
 // MARK: Timer descriptors
