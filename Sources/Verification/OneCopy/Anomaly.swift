@@ -8,6 +8,7 @@ enum Anomaly: String {
     case lostUpdate = "lost update"
     case deleteAgainstUpdate = "a delete against an update"
     case halfTransaction = "half a transaction"
+    case causalOrder = "causal order"
     case readYourWrites = "read your writes"
     case repeatedCall = "repeated call"
     case repeatedEffect = "repeated effect"
@@ -44,10 +45,12 @@ enum Anomaly: String {
                 || winner.requests.contains { $0.index != nil }
                 || winner.requests.contains { $0.operation == "Scan" }
             self = isClaim ? .twoWinners : .writeSkew
-        } else if outsideExcess {
+        } else if outsideExcess, !deviation.hasUnexpectedOutsideCall {
             self = .repeatedCall
         } else {
             self.init(ofData: deviation, of: trial)
+            guard self == .readYourWrites, trial.script.deliversPart else { return }
+            self = play.hasTransaction ? .halfTransaction : .causalOrder
         }
     }
 
@@ -61,7 +64,9 @@ enum Anomaly: String {
             self = trial.kind == .retry || trial.kind == .race ? .repeatedEffect : .readYourWrites
         } else if deviation.hasDifferentRegions {
             self = .regionsDiffer
-        } else if trial.script.customerCount == 2 || !conflicts.isEmpty && trial.kind != .plain {
+        } else if trial.script.customerCount == 2
+            || !conflicts.isEmpty && ![.plain, .retry].contains(trial.kind)
+        {
             self = .lostUpdate
         } else {
             self = [.move, .index].contains(trial.kind) ? .readYourWrites : .repeatedEffect
@@ -86,11 +91,15 @@ enum Anomaly: String {
                 + "or make the write conditional on the version that you read."
         case .lostUpdate: "Write each item in one region, or give each region an item of its own."
         case .deleteAgainstUpdate: "Record the deletion in a separate item that no update touches."
+        case .halfTransaction where trial.script.deliversPart, .causalOrder:
+            "Store data that must add up in one item, or check that all its items have arrived."
         case .halfTransaction:
             "Make the call's writes in one transaction, and call outside services after it."
         case .hiddenError: "Report success only after every write has succeeded."
         case .readYourWrites where usesIndex && trial.kind == .index:
             "Read the table by its key, instead of an index."
+        // MRSC tables have no transactions.
+        case .readYourWrites where play.hasTransaction: "Keep each customer in one region."
         case .readYourWrites:
             "Keep each customer in one region, or use strong reads of an MRSC table."
         case .repeatedCall where trial.kind == .plain:
@@ -122,6 +131,14 @@ extension Deviation {
         }
     }
 
+    /// Whether the play called a service once that the most similar play on one copy never calls.
+    fileprivate var hasUnexpectedOutsideCall: Bool {
+        self.play.outside.contains { effects in
+            effects.count == 1
+                && self.closest?.outside.first { $0.service == effects.service }?.count == 0
+        }
+    }
+
     /// Whether some regions' final reads are right, and others are not.
     var hasDifferentRegions: Bool {
         let regions = Set(
@@ -132,6 +149,10 @@ extension Deviation {
 }
 
 extension Play {
+    fileprivate var hasTransaction: Bool {
+        self.calls.contains { $0.requests.contains { $0.operation == "TransactWriteItems" } }
+    }
+
     func call(like other: Call) -> Call? {
         self.calls.last {
             $0.plan.customer == other.plan.customer && $0.plan.step == other.plan.step

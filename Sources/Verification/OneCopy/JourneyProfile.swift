@@ -13,6 +13,8 @@ public struct JourneyProfile: Sendable {
         public var isFresh = false
         public var hasRetries = false
         public var requestCount = 0, writeCount = 0
+        /// The number of items whose changes the step sent from the first region to the second.
+        public var replicatedItemCount = 0
         /// The paths of the response that are not compared, and the lists whose order is not.
         public var ignored: [String] = [], unordered: [String] = []
 

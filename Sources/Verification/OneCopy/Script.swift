@@ -32,6 +32,10 @@ public struct Script: Hashable, Sendable {
         case call(PlannedCall)
         case holdReplication
         case holdIndexes
+        /// Delivers the held changes to a region, except those of one item.
+        ///
+        /// The items count from 0, in the order of their tables and keys.
+        case deliver(region: Int, exceptItem: Int)
     }
 
     /// The time that a play waits for the application's background work.
@@ -77,6 +81,10 @@ public struct Script: Hashable, Sendable {
 
     var calls: [PlannedCall] {
         self.actions.compactMap { if case .call(let call) = $0 { call } else { nil } }
+    }
+
+    var deliversPart: Bool {
+        self.actions.contains { if case .deliver = $0 { true } else { false } }
     }
 
     func waiting(_ wait: Wait) -> Script {

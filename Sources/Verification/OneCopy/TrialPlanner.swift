@@ -59,6 +59,7 @@ public struct TrialPlanner {
             self.add(.plain, title, self.calls(0..., in: region), hasSimultaneousWork: true)
         }
         self.planMoves()
+        self.planPartialMoves()
         if profile.hasRivals { self.planRivals() }
         if profile.readsIndex { self.planIndexes() }
         for step in profile.changes {
@@ -119,6 +120,23 @@ public struct TrialPlanner {
                         before + self.calls(held..<step, in: from) + self.calls(step..., in: to)
                     )
                 }
+            }
+        }
+    }
+
+    /// Items replicate separately, also those of a transaction.
+    private mutating func planPartialMoves() {
+        for held in self.profile.changes where held + 1 < self.profile.steps.count {
+            let count = self.profile.steps[held].replicatedItemCount
+            guard count > 1 else { continue }
+            self.unlistedCount += max(0, count - Self.positionsMax)
+            let before = self.calls(..<held, in: 0) + self.hold + self.calls(held...held, in: 0)
+            for item in 0..<min(count, Self.positionsMax) {
+                let title =
+                    "the customer moves to \(self.profile.regions[1]) before call \(held + 2), "
+                    + "ahead of one of the \(count) items of call \(held + 1)"
+                let after = self.calls((held + 1)..., in: 1)
+                self.add(.move, title, before + [.deliver(region: 1, exceptItem: item)] + after)
             }
         }
     }

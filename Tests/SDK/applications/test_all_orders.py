@@ -41,6 +41,11 @@ CASES = {
         ("two winners", "index"),
     ),
     "carts": (["POST /carts/{n}", final("GET /carts/{n}")], {}, ("half a transaction", "fail")),
+    "invoices": (
+        ["POST /invoices/{n}", "PUT /invoices/{n}", final("GET /items/{n}issued")],
+        {},
+        ("half a transaction", "move"),
+    ),
     "payments": (PAYMENTS, BANK, ("repeated call", "retry")),
     "notes": (NOTES, {}, ("a delete against an update", "move")),
     "jobs": (

@@ -123,6 +123,21 @@ def get_carts(key):
     return 200, {part: bool(get(key + part)) for part in ("debit", "order")}
 
 
+def post_invoices(key):
+    parts = [item(key), item(key + "line", count=42)]
+    db.transact_write_items(
+        TransactItems=[{"Put": {"TableName": "shop", "Item": part}} for part in parts]
+    )
+    return 201, {}
+
+
+def put_invoices(key):
+    if not get(key) or (IS_SOUND and not get(key + "line")):
+        return 404, {}
+    put(key + "issued", total=count(key + "line"))
+    return 200, {}
+
+
 def post_payments(key):
     if not get(key):
         token = key if IS_SOUND else str(uuid.uuid4())

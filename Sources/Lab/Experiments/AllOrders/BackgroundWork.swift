@@ -162,6 +162,19 @@ import Primitives
         return observation
     }
 
+    /// Delivers the held changes to a region, except one item's; nil if there is no such item.
+    func deliver(to region: String, exceptItem index: Int) async throws(CheckStopped)
+        -> [PendingChange]?
+    {
+        let pending = try await self.cluster.listPendingChanges(to: region)
+            .filter { !self.idleItems.contains($0.itemName) }
+        let items = Set(pending.map(\.itemName)).sorted()
+        guard items.count > max(1, index) else { return nil }
+        let changes = pending.filter { $0.itemName != items[index] }
+        try await self.cluster.deliver(changes)
+        return changes
+    }
+
     /// Whether the services have written or called an outside service since the last look.
     private func takeWork() async throws(CheckStopped) -> Bool {
         let writes = try await self.cluster.takeRequests().filter {

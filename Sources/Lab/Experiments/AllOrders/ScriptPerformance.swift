@@ -77,6 +77,11 @@ import TemporaryClusters
             case .holdReplication:
                 self.isHeld = self.script.onlyRegion == nil || self.isolatedRegion != nil
             case .holdIndexes: try await self.stage.cluster.holdIndexes()
+            case .deliver(let region, let item):
+                let name = self.stage.regions[region]
+                let changes = try await self.stage.background.deliver(to: name, exceptItem: item)
+                if changes == nil { self.record.omission = "the call changed fewer items" }
+                self.recordDeliveries(changes ?? [])
             case .call(let plan):
                 let count = self.record.calls.count
                 try await self.perform(plan)
@@ -110,7 +115,12 @@ import TemporaryClusters
                     quiet: time
                 )
             }
-        for change in observation.deliveries {
+        self.recordDeliveries(observation.deliveries)
+        return observation
+    }
+
+    private func recordDeliveries(_ changes: [PendingChange]) {
+        for change in changes {
             guard let source = self.stage.regions.firstIndex(of: change.source),
                 let destination = self.stage.regions.firstIndex(of: change.destination),
                 let call = self.findWriter(of: change)
@@ -127,7 +137,6 @@ import TemporaryClusters
                 )
             )
         }
-        return observation
     }
 
     /// Returns the last call that began before a change, if possible one that wrote in its region.

@@ -94,6 +94,16 @@ import UserText
         return changes.filter { $0.kind == .replication }
     }
 
+    func listPendingChanges(to region: String) async throws(CheckStopped) -> [PendingChange] {
+        let request = PendingChangesRequest { $0.destination = region }
+        return try await self.call(SupervisorAPI.pending, request).changes
+    }
+
+    func deliver(_ changes: [PendingChange]) async throws(CheckStopped) {
+        let request = DeliverChangesRequest { $0.ids = changes.map(\.id) }
+        _ = try await self.call(SupervisorAPI.deliver, request)
+    }
+
     /// Lets the paused streams of one region, or of all, have their changes.
     private func feedStreams(of region: String?) async throws(CheckStopped) -> Bool {
         guard !self.pausedStreams.isEmpty else { return false }

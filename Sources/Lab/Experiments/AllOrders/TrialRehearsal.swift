@@ -87,6 +87,10 @@ import TemporaryClusters
             let own = calls.filter { $0.plan.step == index }
             step.requestCount = own.map(\.requests.count).max() ?? 0
             step.writeCount = own.map { $0.requests.count(where: \.isWrite) }.max() ?? 0
+            let replicated = slow.record.deliveries.filter {
+                $0.destination == 1 && slow.record.calls[$0.call].plan.step == index
+            }
+            step.replicatedItemCount = Set(replicated.map(\.item)).count
             // A call without any request may have changed a queue or a service's memory.
             step.isChange =
                 step.writeCount > 0 || own.contains { $0.outsideCallCount > 0 }
