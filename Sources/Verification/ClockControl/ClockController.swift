@@ -2,7 +2,8 @@
 ///
 /// The invariant is that the clock never jumps while a thread could run. A scan of the threads is
 /// no snapshot: a thread that is read late may wake one that was read early, and then sleep. That
-/// thread has used a processor or begun a wait, so a scan counts only if neither happened during it.
+/// thread has used a processor or begun a wait, so a scan counts only if neither of these happened
+/// during it.
 public final class ClockController {
     public enum Outcome: Equatable, Sendable {
         /// Threads are running.

@@ -106,7 +106,7 @@ extension RunRecord {
         return check
     }
 
-    /// Returns a reason if a limit on latency or lag is too close to the value for a skipping clock.
+    /// Returns a reason if a skipping clock cannot tell a latency or a lag from its limit.
     ///
     /// That clock ends a wait up to 1/64 late, and leaves out the time spent on disks.
     private static func clockDependence(of expectation: Expectation, on reading: MetricReading)

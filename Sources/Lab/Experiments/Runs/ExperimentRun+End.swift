@@ -126,7 +126,7 @@ extension ExperimentRun {
         )
         var checkAt = wait.earliestEnd
         var reason: String?
-        // The regions that customers had not returned to, and the first call that may show a return.
+        // The regions without their customers, and the first call that may show a return.
         var (absent, firstCall) = ([String](), 0)
         while !self.isInterrupted, !self.hasWorkloadEnded, !self.cluster.isGone {
             await self.sleepAndPollTraffic(until: checkAt)
