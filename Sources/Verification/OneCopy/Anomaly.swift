@@ -49,7 +49,9 @@ enum Anomaly: String {
             self = .repeatedCall
         } else {
             self.init(ofData: deviation, of: trial)
-            guard self == .readYourWrites, trial.script.deliversPart else { return }
+            // A customer who meets only the missing item has an ordinary stale read.
+            guard self == .readYourWrites, trial.script.deliversPart, play.movesToSeveralItems
+            else { return }
             self = play.hasTransaction ? .halfTransaction : .causalOrder
         }
     }
@@ -149,6 +151,13 @@ extension Deviation {
 }
 
 extension Play {
+    /// Whether the calls in the second region may use more than one item.
+    fileprivate var movesToSeveralItems: Bool {
+        let requests = self.calls.filter { $0.plan.region == 1 }.flatMap(\.requests)
+        return Set(requests.map { [$0.table, $0.key] }).count > 1
+            || requests.contains { !$0.operation.hasSuffix("Item") || $0.key == nil }
+    }
+
     fileprivate var hasTransaction: Bool {
         self.calls.contains { $0.requests.contains { $0.operation == "TransactWriteItems" } }
     }
