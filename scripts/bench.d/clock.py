@@ -81,7 +81,7 @@ def find_differences(real: dict[str, Any], skipped: dict[str, Any]) -> list[str]
     """Returns the rows whose verdicts differ, or whose RTOs differ by over 2 % and one call."""
     found = []
     for one, other in zip(real["rows"], skipped["rows"], strict=True):
-        rtos = [(row["runs"][0]["rto"] or {}).get("min") or 0 for row in (one, other)]
+        rtos = [row["runs"][0]["rto"] or 0 for row in (one, other)]
         if one["verdict"] != other["verdict"] or (
             abs(rtos[0] - rtos[1]) > 0.02 * rtos[0] + CALL_SECONDS
         ):
