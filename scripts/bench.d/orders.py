@@ -21,11 +21,16 @@ PROGRAMS = {
     "three counters": [ADD % key for key in "abc"],
     "one counter, returned": [ADD % "a" + " RETURNING ALL NEW *"] * 3,
 }
+# In three regions, each of three clients runs two of those statements.
+REGIONS = ["us-east-1", "eu-west-1", "ap-northeast-1"]
+SECONDS_MAX = {2: 5, 3: 10}
 
 
 def measure(binary: pathlib.Path, statements: list[str], *options: str) -> tuple[float, Any]:
-    calls = [(region, text) for region in ("us-east-1", "eu-west-1") for text in statements]
+    regions = REGIONS[: 6 // len(statements)]
+    calls = [(region, text) for region in regions for text in statements]
     demo = {
+        "regions": regions,
         "tables": [{"name": "data", "key": "id"}],
         "setup": [f"INSERT INTO data VALUE {{'id': '{key}', 'n': 0}}" for key in "abc"],
         "steps": [{"in": at, "sql": text.format(n=2**i)} for i, (at, text) in enumerate(calls)],
@@ -39,14 +44,17 @@ def measure(binary: pathlib.Path, statements: list[str], *options: str) -> tuple
 
 
 def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
-    times, rows = {}, []
-    for name, statements in PROGRAMS.items():
-        settings.progress(f"orders: {name}")
-        played, _ = measure(settings.binary, statements)
-        times[name], found = measure(settings.binary, statements, "--all-orders")
-        counts = [str(found["states"]), str(len(found["outcomes"]))]
-        rows.append([name, *counts, f"{times[name]:.2f} s", f"{times[name] / played:.1f}"])
+    times, rows, targets = {}, [], Targets()
+    for count, limit in SECONDS_MAX.items():
+        slowest = 0.0
+        for title, program in PROGRAMS.items():
+            name, statements = f"{title}; {count} regions", program[: 6 // count]
+            settings.progress(f"orders: {name}")
+            played, _ = measure(settings.binary, statements)
+            times[name], found = measure(settings.binary, statements, "--all-orders")
+            counts = [str(found["states"]), str(len(found["outcomes"]))]
+            rows.append([name, *counts, f"{times[name]:.2f} s", f"{times[name] / played:.1f}"])
+            slowest = max(slowest, times[name])
+        targets.at_most(f"orders: six statements in {count} regions", slowest, limit, "s", 2)
     print(table(["program", "states", "outcomes", "search", "relative to one real run"], rows))
-    targets = Targets()
-    targets.at_most("orders: the slowest search", max(times.values()), 5, "s", 2)
     return {"seconds": times}, targets, sum(times.values())

@@ -15,9 +15,10 @@ public enum DemoCommand {
         --copy FILE: copy a built-in demo file, to start your own
         --output FILE: write an HTML handout, for a projector or for students
         --all-orders: list the outcomes of every order of the statements and deliveries
-        --outcome N: play a shortest order with one of those outcomes
+        --outcome N: play an order with one of those outcomes
         --consistency MODE: search as one-region, eventual (MREC) or strong (MRSC)
         --json: print JSON
+        (--prune): prune the search even if all orders fit into its limit
         (--pace PERCENT): length of pauses, as a percentage of the default
         $ atoll demo # list the demos
         $ atoll demo lost-update # watch a conflict discard acknowledged writes
@@ -45,6 +46,7 @@ public enum DemoCommand {
             )
         }
         guard let demo = Demo.all.first(where: { $0.name == name }),
+            !ExampleDemos.names.contains(name),
             !DemoFileCommand.options.contains(where: command.hasOption)
         else {
             try DemoFileCommand(
@@ -166,7 +168,7 @@ public enum DemoCommand {
             + ExampleDemos.names.map { "  \($0)\n" }.joined()
             + "\nStart with: atoll demo \(Demo.all[0].name)\n"
             + style.dim(
-                "Each takes 30 to 60 seconds. Press a key for each step, or use --auto.\n"
+                "Each takes up to a minute. Press a key for each step, or use --auto.\n"
             )
     }
 }

@@ -14,7 +14,9 @@ struct DemoFileCommand: Sendable {
     let console: Console
 
     /// The options that only a demo file supports.
-    static let options = ["--copy", "--all-orders", "--outcome", "--consistency", "--json"]
+    static let options = [
+        "--copy", "--all-orders", "--outcome", "--consistency", "--prune", "--json",
+    ]
 
     private var isJSON: Bool { self.command.hasOption("--json") }
     private var output: String? { self.command.optionValue("--output") }
@@ -26,30 +28,57 @@ struct DemoFileCommand: Sendable {
             path: self.name,
             consistency: self.parseConsistency()
         )
-        var orders = JSONValue.null
         if let number = self.command.optionValue("--outcome") {
             script = try self.findOutcome(number, of: script)
         } else if self.command.hasOption("--all-orders") {
-            orders = try MainLoop.run { [script] _ throws(ClusterError) in
-                let report = try await OrderReport(script)
-                self.console.print(report.json, for: self.command, or: self.render(report))
-                return self.output == nil ? .null : try await report.makeGraph()
-            }
-            // The narration describes the file's own consistency.
-            guard self.output != nil, !self.command.hasOption("--consistency") else {
-                return try self.save(
-                    Handout(
-                        title: script.title,
-                        regions: script.regions,
-                        slides: [],
-                        orders: orders
-                    )
-                )
-            }
+            return try self.search(script)
         }
-        try DemoCommand.makeRun(self.command, self.console).run {
-            [script, orders] stage throws(ClusterError) in
-            stage.screen.prompt("running the steps on a cluster on this machine …")
+        try self.play(script, orders: .null)
+    }
+
+    private func search(_ script: DemoScript) throws {
+        let (orders, isComplete) = try MainLoop.run { _ throws(ClusterError) in
+            let report = try await self.makeReport(for: script)
+            let view = OrderReportView(
+                report: report,
+                style: self.console.style,
+                command: self.commandLine
+            )
+            self.console.print(report.json, for: self.command, or: view.render())
+            let graph: JSONValue = self.output == nil ? .null : try await report.makeGraph()
+            return (graph, report.isComplete)
+        }
+        // The narration describes the file's own consistency.
+        if self.output != nil, !self.command.hasOption("--consistency") {
+            try self.play(script, orders: orders)
+        } else {
+            try self.save(
+                Handout(title: script.title, regions: script.regions, slides: [], orders: orders)
+            )
+        }
+        guard !isComplete else { return }
+        throw ClusterError(
+            "the search stopped at its limit, so it cannot rule out other anomalies",
+            hint: "Use fewer writes, clients or regions."
+        )
+    }
+
+    @MainLoop private func makeReport(for script: DemoScript) async throws(ClusterError)
+        -> OrderReport
+    {
+        try await OrderReport(script, alwaysPrunes: self.command.hasOption("--prune"))
+    }
+
+    /// The command that selects the same demo.
+    private var commandLine: String {
+        let option = self.command.optionValue("--consistency").map { " --consistency \($0)" } ?? ""
+        return "atoll demo \(TextEscaper.quoteForShell(self.name))\(option)"
+            + (self.command.hasOption("--prune") ? " --prune" : "")
+    }
+
+    private func play(_ script: DemoScript, orders: JSONValue) throws {
+        try DemoCommand.makeRun(self.command, self.console).run { stage throws(ClusterError) in
+            stage.screen.prompt("starting a cluster on this machine, and running the steps …")
             let slides = try await script.play(on: stage.cluster.start(topology: script.topology))
             await stage.cluster.close()
             stage.screen.removePrompt()
@@ -63,9 +92,20 @@ struct DemoFileCommand: Sendable {
                 self.console.print(handout.json)
             } else if orders == .null {
                 await SlideShow(script: script, slides: slides, stage: stage).present()
+                self.suggestCommands(on: stage.screen)
             }
             try self.save(handout)
         }
+    }
+
+    @MainLoop private func suggestCommands(on screen: DemoScreen) {
+        guard ExampleDemos.names.contains(self.name), !self.command.hasOption("--outcome") else {
+            return
+        }
+        screen.printSuggestedCommands([
+            ("\(self.commandLine) --all-orders", "every other order"),
+            ("\(self.commandLine) --copy my.yaml", "this demo, to edit"),
+        ])
     }
 
     private func save(_ handout: Handout) throws(ClusterError) {
@@ -109,7 +149,7 @@ struct DemoFileCommand: Sendable {
 
     private func findOutcome(_ number: String, of script: DemoScript) throws -> DemoScript {
         let outcomes = try MainLoop.run { _ throws(ClusterError) in
-            try await OrderReport(script).outcomes
+            try await self.makeReport(for: script).outcomes
         }
         guard let index = Int(number), (1...outcomes.count).contains(index) else {
             throw UsageError(
@@ -118,36 +158,5 @@ struct DemoFileCommand: Sendable {
             )
         }
         return outcomes[index - 1].script
-    }
-
-    @MainLoop private func render(_ report: OrderReport) -> String {
-        let style = self.console.style
-        var lines: [String] = []
-        for (number, outcome) in zip(1..., report.outcomes) {
-            let verdict = outcome.isAnomaly ? style.red("ANOMALY") : "as on one copy"
-            let orders = outcome.orderCount + (outcome.orders == 1 ? " order" : " orders")
-            lines.append(style.bold("Outcome \(number)") + ", in \(orders): \(verdict)")
-            lines += (outcome.lines + outcome.causes).map { "  " + SlideShow.escape($0) }
-        }
-        let count = report.outcomes.count(where: \.isAnomaly)
-        let total = DisplayFormat.pluralize(report.outcomes.count, "outcome")
-        lines.append("")
-        lines.append(
-            style.bold(
-                count == 0
-                    ? "No anomaly: a single copy can give every outcome."
-                    : "A single copy could never give \(count) of \(total)."
-            )
-        )
-        lines += report.warnings.map { "! " + $0 } + report.assumptions
-        if let first = report.outcomes.firstIndex(where: \.isAnomaly) {
-            let option =
-                self.command.optionValue("--consistency").map { " --consistency \($0)" } ?? ""
-            lines.append(
-                "Play one: atoll demo \(TextEscaper.quoteForShell(self.name))\(option) "
-                    + "--outcome \(first + 1)"
-            )
-        }
-        return lines.joined(separator: "\n") + "\n"
     }
 }

@@ -899,17 +899,8 @@ END
 BEGIN("demos/stale-read.yaml")
 #embed "../../Lab/Demos/Data/stale-read.yaml"
 END
-BEGIN("demos/lost-update.yaml")
-#embed "../../Lab/Demos/Data/lost-update.yaml"
-END
-BEGIN("demos/clock-skew.yaml")
-#embed "../../Lab/Demos/Data/clock-skew.yaml"
-END
 BEGIN("demos/cut-and-heal.yaml")
 #embed "../../Lab/Demos/Data/cut-and-heal.yaml"
-END
-BEGIN("demos/half-a-transaction.yaml")
-#embed "../../Lab/Demos/Data/half-a-transaction.yaml"
 END
 BEGIN("demos/lose-a-region.yaml")
 #embed "../../Lab/Demos/Data/lose-a-region.yaml"
@@ -964,6 +955,9 @@ BEGIN("demo-files/lost-update.yaml")
 END
 BEGIN("demo-files/monotonic-reads.yaml")
 #embed "../../Lab/Demos/Data/files/monotonic-reads.yaml"
+END
+BEGIN("demo-files/read-after-write.yaml")
+#embed "../../Lab/Demos/Data/files/read-after-write.yaml"
 END
 BEGIN("demo-files/read-your-writes.yaml")
 #embed "../../Lab/Demos/Data/files/read-your-writes.yaml"

@@ -10,9 +10,16 @@ public enum DemoFiles {
     /// The shared `actions`, and the `demos` in the order of `embedded.c`.
     public static let catalog: JSONValue = {
         let paths = EmbeddedFiles.names.filter { $0.hasPrefix(folder) && $0 != sharedActions }
-        let demos = paths.map { path in
-            let name = String(path.dropFirst(folder.count).prefix { $0 != "." })
-            return read(path).addingMembers([
+        var files = paths.map { path in
+            (name: String(path.dropFirst(folder.count).prefix { $0 != "." }), file: read(path))
+        }
+        for listing in DemoFileTranslator.listings {
+            var translator = DemoFileTranslator(read("demo-files/\(listing.name).yaml"))
+            let place = files.prefix { $0.name != listing.follows }.count + 1
+            files.insert((listing.name, translator.translate(as: listing)), at: place)
+        }
+        let demos = files.map { name, file in
+            file.addingMembers([
                 "name": .string(name), "regions": 2, "nodes": 1, "partitions": 1,
                 "actions": [:], "readings": [:],
             ])

@@ -42,7 +42,7 @@ public import JSON
         var scope = self.scope
         let outcome = try await self.runner.run([action], in: &scope)
         self.scope = scope
-        try await self.recordDiagram()
+        try await self.recordDiagram(isTransaction: action["dynamodb"] == "ExecuteTransaction")
         return outcome.log
     }
 
@@ -56,15 +56,17 @@ public import JSON
     /// Starts the diagram, which omits the setup's writes.
     public func finishSetup() { self.recorder.reset() }
 
-    private func recordDiagram() async throws(ClusterError) {
+    private func recordDiagram(isTransaction: Bool) async throws(ClusterError) {
         let names = self.demo.file.stringArrayMember("diagram")
         guard !names.isEmpty, !self.isCanceled else { return }
         var scope = self.scope
         self.recorder.observe(faults: self.runner.faults)
+        let start = self.events.count
         for name in names {
             let report = try await self.runner.run([["versions": .string(name)]], in: &scope).value
             self.recorder.observe(item: report, named: name)
         }
+        if isTransaction { self.recorder.joinWrites(from: start) }
         self.scope["loss"] = .string(
             self.events.describeLosses(from: 0, regions: self.regions).last ?? ""
         )

@@ -15,6 +15,8 @@ public struct DiagramEvent: Sendable {
     public var winner, loser: String?
     /// The regions from which a fault separates ``region``.
     public var cutOff: [Int] = []
+    /// Whether this write and the previous one belong to one transaction.
+    public var joinsPrevious = false
 
     public init(_ kind: Kind, region: Int, id: String = "", label: String = "") {
         self.kind = kind
@@ -32,6 +34,7 @@ public struct DiagramEvent: Sendable {
         json["winner"] = self.winner.map(JSONValue.string)
         json["loser"] = self.loser.map(JSONValue.string)
         if !self.cutOff.isEmpty { json["cutOff"] = .array(self.cutOff.map { .integer($0) }) }
+        if self.joinsPrevious { json["joinsPrevious"] = true }
         return json
     }
 

@@ -72,6 +72,14 @@ struct DiagramRecorder {
         }
     }
 
+    /// Marks the adjacent writes from an index on as one transaction.
+    mutating func joinWrites(from start: Int) {
+        for index in self.events.indices.dropFirst(start + 1) {
+            self.events[index].joinsPrevious =
+                self.events[index].kind == .write && self.events[index - 1].kind == .write
+        }
+    }
+
     private func findRegion(_ name: JSONValue?) -> Int? {
         name?.string.flatMap(self.regions.firstIndex)
     }

@@ -5,38 +5,79 @@ public import JSON
 
 /// The outcomes of all orders of a demo, each compared with those of a single copy.
 @MainLoop public struct OrderReport {
+    /// The strongest standard that all orders of an outcome meet.
+    public enum Standard: String, Sendable {
+        /// One copy gives the outcome in the same order of requests.
+        case linearizable
+        /// In some orders, one copy gives the outcome only if it reorders different clients.
+        case sequentiallyConsistent = "sequentially consistent"
+        /// One copy gives the outcome in no order.
+        case anomaly
+        /// The outcome is not linearizable, and a limit ended the search for another order.
+        case undecided
+    }
+
     public struct Outcome: Sendable {
-        public var isAnomaly = false
-        /// Above 2^53, the number is rounded.
-        public var orders = 0.0
+        public var standard = Standard.linearizable
+        /// Nil if the outcome is linearizable.
+        public var kind: AnomalyKind?
+        /// Above 2^53, the numbers are rounded.
+        public var orders = 0.0, linearizableOrders = 0.0
+        /// The result of each request, and then the final items.
+        public var cells: [String] = []
         /// The results that vary between outcomes, and the final items.
         public var lines: [String] = []
-        /// What makes the shortest order an anomaly.
+        /// What makes ``order`` an anomaly.
         public var causes: [String] = []
-        /// A shortest order with this outcome.
+        /// The shortest order with this outcome that is not linearizable, or else the shortest one.
+        var order: [OrderModel.Move] = []
+        /// The steps of ``order``.
         public var script: DemoScript
         fileprivate var details = JSONValue.null
 
-        public var orderCount: String {
-            self.orders < 9e15 ? "\(Int(self.orders))" : "\(self.orders)"
+        public static func format(orders: Double) -> String {
+            orders < 9e15 ? "\(Int(orders))" : "\(orders)"
         }
     }
 
     private static let requestsMax = 12
     private static let outcomesMax = 1_000
 
+    /// The anomalies come last; `--outcome` counts in this order.
     public private(set) var outcomes: [Outcome] = []
+    /// False if a limit may have hidden an outcome or its standard.
+    public private(set) var isComplete: Bool
     let script: DemoScript
+    let model: OrderModel
     let search: OrderSearch
-    let values: ValueTable
-    private(set) var indexes: [OrderSearch.Outcome: Int] = [:]
+    private(set) var indexes: [OrderModel.Outcome: Int] = [:]
     private let leads: [UInt64]
 
-    public var stateCount: Int { self.search.nodes.count }
+    var values: ValueTable { self.model.evaluator.values }
+
+    /// The headings of the outcomes' cells for the requests.
+    public var statements: [String] {
+        self.script.requests.indices.map { self.script.describe(request: $0) }
+    }
+
+    /// The kinds that occur.
+    public var kinds: [AnomalyKind] {
+        AnomalyKind.allCases.filter { kind in self.outcomes.contains { $0.kind == kind } }
+    }
+
+    /// The indexes of the outcomes as a table lists them, with the anomalies first.
+    public var rows: [Int] {
+        [Standard.anomaly, .undecided, .sequentiallyConsistent, .linearizable].flatMap { standard in
+            self.outcomes.indices.filter { self.outcomes[$0].standard == standard }
+        }
+    }
 
     /// Names each request that never succeeds, because a misspelled key would hide an anomaly.
     public var warnings: [String] {
-        self.script.requests.indices.filter { index in
+        guard self.isComplete else {
+            return ["The search is incomplete: other outcomes and anomalies may exist."]
+        }
+        return self.script.requests.indices.filter { index in
             self.indexes.keys.allSatisfy { outcome in
                 let result = outcome.results[index].map { self.values[$0] }
                 return result?["error"] != nil
@@ -68,64 +109,102 @@ public import JSON
         return ["The search assumes that requests do not overlap or time out."]
             + (skewed.isEmpty ? ["It assumes that the clocks agree."] : skewed)
             + (hasFaults ? ["It omits the file's cuts, outages and request faults."] : [])
+            + (self.search.isPruned
+                ? ["It counts orders as one if they differ only in deliveries without an effect."]
+                : [])
     }
 
     public var json: JSONValue {
         let outcomes = self.outcomes.map { outcome -> JSONValue in
             let summary: JSONValue = [
-                "anomaly": .bool(outcome.isAnomaly), "orders": .number(outcome.orderCount),
-                "lines": .strings(outcome.lines), "causes": .strings(outcome.causes),
+                "anomaly": outcome.standard == .undecided
+                    ? .null : .bool(outcome.standard == .anomaly),
+                "linearizable": .bool(outcome.standard == .linearizable),
+                "kind": outcome.kind.map { .string($0.rawValue) } ?? .null,
+                "orders": .number(Outcome.format(orders: outcome.orders)),
+                "linearizableOrders": .number(Outcome.format(orders: outcome.linearizableOrders)),
+                "cells": .strings(outcome.cells), "lines": .strings(outcome.lines),
+                "causes": .strings(outcome.causes),
             ]
             return summary.addingMembers(outcome.details)
         }
         return [
-            "states": .integer(self.stateCount), "assumptions": .strings(self.assumptions),
-            "warnings": .strings(self.warnings), "outcomes": .array(outcomes),
+            "states": .integer(self.search.nodes.count), "complete": .bool(self.isComplete),
+            "pruned": .bool(self.search.isPruned), "assumptions": .strings(self.assumptions),
+            "warnings": .strings(self.warnings), "statements": .strings(self.statements),
+            "kinds": .array(self.kinds.map(\.json)), "outcomes": .array(outcomes),
         ]
     }
 
-    public init(_ script: DemoScript) async throws(ClusterError) {
+    public init(_ script: DemoScript, alwaysPrunes: Bool = false) async throws(ClusterError) {
         try Self.checkSupport(for: script)
         let offsets = script.regions.indices.map { region in
             script.faults.filter { $0.region == region }.compactMap(\.clockOffset).first ?? 0
         }
         let leads = offsets.map { UInt64($0 - (offsets.min() ?? 0)) }
-        let evaluator = try await StatementEvaluator(script)
-        let single = try await OrderSearch(script, copies: 1, leads: [], evaluator)
-        self.search =
-            script.hasDeliveries
-            ? try await OrderSearch(script, copies: script.regions.count, leads: leads, evaluator)
-            : single
-        self.script = script
-        self.values = evaluator.values
-        self.leads = leads
-        try evaluator.checkRequests()
-        let normal = Set(single.nodes.indices.compactMap(single.outcome))
-        let ends = self.search.nodes.indices.compactMap { [search] node in
-            search.outcome(at: node).map { (node: node, outcome: $0) }
+        let model = OrderModel(script, leads: leads, try await StatementEvaluator(script))
+        var search = try await OrderSearch(model, isPruned: alwaysPrunes)
+        if !search.isPruned, !search.isComplete {
+            search = try await OrderSearch(model, isPruned: true)
         }
-        guard Set(ends.map(\.outcome)).count <= Self.outcomesMax else {
-            throw OrderSearch.makeLimitError("\(Self.outcomesMax) outcomes")
+        (self.script, self.leads, self.model, self.search) = (script, leads, model, search)
+        self.isComplete = search.isComplete
+        if search.isComplete { try model.evaluator.checkRequests() }
+        try await self.collectOutcomes()
+    }
+
+    private mutating func collectOutcomes() async throws(ClusterError) {
+        var (found, ends) = ([OrderModel.Outcome](), [OrderModel.Outcome: [Int]]())
+        for (index, node) in self.search.nodes.enumerated() {
+            guard let outcome = node.state.outcome else { continue }
+            if ends[outcome] == nil { found.append(outcome) }
+            ends[outcome, default: []].append(index)
         }
-        let varying = script.requests.indices.filter { index in
-            Set(ends.map { $0.outcome.results[index] }).count > 1
+        if found.count > Self.outcomesMax {
+            // Confirming a sample of the outcomes is enough for a report that is incomplete anyway.
+            let step = found.count / 100
+            found = stride(from: 0, to: found.count, by: step).map { found[$0] }
+            self.isComplete = false
+        }
+        let varying = self.script.requests.indices.filter { index in
+            Set(found.map { $0.results[index] }).count > 1
+        }
+        var oneCopy = OneCopySearch(self.model)
+        var judged: [(key: OrderModel.Outcome, outcome: Outcome)] = []
+        for key in found {
+            var outcome = try await self.judge(key, ends: ends[key] ?? [], with: &oneCopy)
+            try await self.confirm(&outcome, expecting: key, varying: varying)
+            if outcome.standard == .undecided { self.isComplete = false }
+            judged.append((key, outcome))
         }
         for isAnomaly in [false, true] {
-            for (node, outcome) in ends where normal.contains(outcome) != isAnomaly {
-                let index = self.indexes[outcome] ?? self.outcomes.count
-                if index == self.outcomes.count {
-                    self.indexes[outcome] = index
-                    let confirmed = try await self.confirm(
-                        outcome,
-                        at: node,
-                        isAnomaly: isAnomaly,
-                        varying: varying
-                    )
-                    self.outcomes.append(confirmed)
-                }
-                self.outcomes[index].orders += self.search.nodes[node].orders
+            for (key, outcome) in judged where (outcome.standard == .anomaly) == isAnomaly {
+                self.indexes[key] = self.outcomes.count
+                self.outcomes.append(outcome)
             }
         }
+    }
+
+    /// Judges an outcome by the final nodes that have it.
+    private func judge(_ key: OrderModel.Outcome, ends: [Int], with oneCopy: inout OneCopySearch)
+        async throws(ClusterError) -> Outcome
+    {
+        let nodes = self.search.nodes
+        let deviating = ends.filter { !nodes[$0].state.isLinearizable }
+        let shortest = (deviating.isEmpty ? ends : deviating).min {
+            nodes[$0].orderLength < nodes[$1].orderLength
+        }
+        guard let shortest else { preconditionFailure("a node has the outcome") }
+        var outcome = Outcome(order: self.search.shortestOrder(to: shortest), script: self.script)
+        for end in ends {
+            outcome.orders += nodes[end].orders
+            if nodes[end].state.isLinearizable { outcome.linearizableOrders += nodes[end].orders }
+        }
+        guard !deviating.isEmpty else { return outcome }
+        let isPossible = deviating.count < ends.count ? true : try await oneCopy.canGive(key)
+        outcome.standard = isPossible.map { $0 ? .sequentiallyConsistent : .anomaly } ?? .undecided
+        outcome.kind = try await self.model.classify(outcome.order, isAnomaly: isPossible != true)
+        return outcome
     }
 
     private static func checkSupport(for script: DemoScript) throws(ClusterError) {
@@ -156,16 +235,13 @@ public import JSON
         }
     }
 
-    /// Plays a shortest order on a new simulated cluster, and describes its outcome.
+    /// Plays an outcome's order on a new simulated cluster, and describes the outcome.
     private func confirm(
-        _ expected: OrderSearch.Outcome,
-        at node: Int,
-        isAnomaly: Bool,
+        _ outcome: inout Outcome,
+        expecting expected: OrderModel.Outcome,
         varying: [Int]
-    )
-        async throws(ClusterError) -> Outcome
-    {
-        let script = self.makeScript(self.search.shortestOrder(to: node), expecting: expected)
+    ) async throws(ClusterError) {
+        let script = self.makeScript(outcome.order, expecting: expected)
         let player = ScriptPlayer(
             script,
             on: SimulatedBackend(regions: script.regions),
@@ -180,16 +256,15 @@ public import JSON
                 hint: "This is a bug in Atoll. Please report it with the file."
             )
         }
-        var outcome = Outcome(isAnomaly: isAnomaly, script: script)
-        outcome.lines = varying.map {
-            let result = script.requests[$0].expected?.string ?? ""
-            return "\(script.describe(request: $0, isBrief: true)) → \(result)"
-        }
         let items = self.values.describe(expected.items)
-        outcome.lines.append(
-            "at the end: " + (items.isEmpty ? "no items" : items.joined(separator: ", "))
-        )
-        if isAnomaly {
+        let end = items.isEmpty ? "no items" : items.joined(separator: ", ")
+        let results = script.requests.map { $0.expected?.string ?? "" }
+        outcome.script = script
+        outcome.cells = results + [end]
+        outcome.lines =
+            varying.map { "\(script.describe(request: $0, isBrief: true)) → \(results[$0])" }
+            + ["at the end: \(end)"]
+        if outcome.standard == .anomaly {
             let events = slides.flatMap(\.events)
             let losers = Set(events.compactMap(\.loser))
             let causes = events.filter { $0.kind == .write && losers.contains($0.id) }.map {
@@ -206,10 +281,9 @@ public import JSON
             "results": .array(expected.results.compactMap { $0 }.map { self.values[$0] }),
             "items": .array(stored), "order": .strings(slides.flatMap(\.log)),
         ]
-        return outcome
     }
 
-    private func makeScript(_ order: [OrderSearch.Move], expecting outcome: OrderSearch.Outcome)
+    private func makeScript(_ order: [OrderModel.Move], expecting outcome: OrderModel.Outcome)
         -> DemoScript
     {
         var script = self.script

@@ -15,6 +15,16 @@ struct ReplicaState: Hashable {
         var ancestors: UInt64 = 0
 
         var id: String { "\(self.request ?? -1).\(self.key)" }
+
+        func isLater(than other: Version) -> Bool {
+            (self.time, self.region) > (other.time, other.region)
+        }
+
+        /// Whether both are versions of one item, and neither descends from the other.
+        func conflicts(with other: Version) -> Bool {
+            self.key == other.key && self.ancestors & ~other.ancestors != 0
+                && other.ancestors & ~self.ancestors != 0
+        }
     }
 
     struct Change: Hashable {
@@ -53,14 +63,55 @@ struct ReplicaState: Hashable {
         return version
     }
 
+    /// Returns the version that all regions will have after the pending deliveries.
+    func latestVersion(of key: Int) -> Version {
+        self.stores.compactMap { $0[key] }.max { $1.isLater(than: $0) } ?? Version(key: key)
+    }
+
+    /// Whether a change would replace the version in its destination.
+    func wins(_ change: Change) -> Bool {
+        let old = self.stores[change.destination][change.version.key]
+        return old.map(change.version.isLater) ?? true
+    }
+
     /// Applies a pending change by last writer wins.
-    mutating func deliver(_ change: Change) -> DiagramEvent {
+    mutating func apply(_ change: Change) {
         self.pending.removeAll { $0 == change }
+        guard self.wins(change) else { return }
+        self.stores[change.destination][change.version.key] = change.version
+    }
+
+    /// Returns only what can still affect an outcome, if requests remain in the regions `readers`.
+    ///
+    /// The other regions receive their changes at once, and a version forgets its history. A
+    /// version's region matters only if it can break a tie.
+    func reduced(to readers: Set<Int>, hasEqualTimes: Bool) -> ReplicaState {
+        func reduce(_ one: Version) -> Version {
+            let region = hasEqualTimes ? one.region : 0
+            return Version(key: one.key, item: one.item, region: region, time: one.time)
+        }
+        var state = self
+        state.pending = []
+        for change in self.pending where !readers.contains(change.destination) {
+            state.apply(change)
+        }
+        state.pending = self.pending.filter(state.wins).map {
+            Change(version: reduce($0.version), destination: $0.destination)
+        }.sorted {
+            ($0.destination, $0.version.key, $0.version.time, $0.version.region)
+                < ($1.destination, $1.version.key, $1.version.time, $1.version.region)
+        }
+        state.stores = state.stores.map { $0.mapValues(reduce) }
+        state.clocks = state.clocks.filter { readers.contains($0.key) }
+        return state
+    }
+
+    /// Applies a pending change, and returns its event.
+    mutating func deliver(_ change: Change) -> DiagramEvent {
         let new = change.version
         let old = self.stores[change.destination][new.key] ?? Version(key: new.key)
-        let (winner, loser) =
-            (new.time, new.region) > (old.time, old.region) ? (new, old) : (old, new)
-        self.stores[change.destination][new.key] = winner
+        let (winner, loser) = self.wins(change) ? (new, old) : (old, new)
+        self.apply(change)
         var event = DiagramEvent(.deliver, region: change.destination, id: new.id)
         if loser.ancestors & ~winner.ancestors != 0 {
             event.winner = winner.id
@@ -77,22 +128,23 @@ extension ValueTable {
     {
         guard !versions.isEmpty else {
             let text = self.describe(result: result, isRead: request.isRead)
-            let isFailure = self[result]["error"] != nil
             return [
                 DiagramEvent(
                     .read,
                     region: request.region,
-                    label: request.isRead && !isFailure ? "reads \(text)" : text
+                    label: request.isRead && !self.isError(result) ? "reads \(text)" : text
                 )
             ]
         }
-        return versions.map {
-            DiagramEvent(
+        return versions.enumerated().map { place, version in
+            var event = DiagramEvent(
                 .write,
                 region: request.region,
-                id: $0.id,
-                label: self.describe(item: $0.item, key: $0.key)
+                id: version.id,
+                label: self.describe(item: version.item, key: version.key)
             )
+            event.joinsPrevious = place > 0
+            return event
         }
     }
 

@@ -7,6 +7,10 @@ import JSON
     struct Effect {
         var result: Int
         var writes: [(key: Int, item: Int?)]
+
+        func apply(to items: Items) -> Items {
+            self.writes.reduce(into: items) { $0[$1.key] = $1.item }
+        }
     }
 
     private struct Question: Hashable {
@@ -24,7 +28,9 @@ import JSON
     private var validRequests: Set<Int> = []
     private var rejections: [Int: SupervisorAPI.DynamoDBResponse] = [:]
 
+    /// Whether the search must stop; judging the outcomes that it has found can use as much again.
     var isFull: Bool { self.effects.count > 10_000 || self.values.byteCount > 16 << 20 }
+    var isExhausted: Bool { self.effects.count > 20_000 || self.values.byteCount > 32 << 20 }
 
     init(_ script: DemoScript) async throws(ClusterError) {
         // The changes for a second region show exactly which items a request wrote.

@@ -42,6 +42,8 @@ final class ValueTable {
         return self.intern(["items": .array(items.allSatisfy { $0 == .null } ? [] : items)])
     }
 
+    func isError(_ result: Int) -> Bool { self[result]["error"] != nil }
+
     /// Returns the saved values of each statement; a value that was not found is NULL.
     func parameters(of request: DemoScript.Request, results: [Int?]) -> [[JSONValue]] {
         request.statements.map { statement in

@@ -33,7 +33,7 @@ def generate(seed):
         steps.append(Step(client, region, draw.choice(kinds), draw.choice("aab"), index + 1))
     offsets = [0] * regions
     offsets[draw.randrange(regions)] = draw.choice([0, 0, 0, 30, -30])
-    return Program(regions, draw.choice(["", "a", "ab", "ab"]), offsets, steps)
+    return Program(regions, draw.choice(["", "a", "ab", "ab"]), tuple(offsets), tuple(steps))
 
 
 def demo_file(program):
@@ -77,7 +77,27 @@ def replace(values, index, value):
 
 
 def outcomes(program, copies):
-    """Counts the orders of each outcome. A version is a time, a region and a value."""
+    """Counts the orders of each outcome."""
+    found = collections.Counter()
+    for (outcome, _), orders in statement_orders(program, copies).items():
+        found[outcome] += orders
+    return found
+
+
+def linearizable_orders(program):
+    """Counts the orders in which one copy has the same outcome with the same statement order."""
+    single, found = statement_orders(program, 1), collections.Counter()
+    for key, orders in statement_orders(program, program.regions).items():
+        found[key[0]] += orders * (key in single)
+    return found
+
+
+@functools.lru_cache(maxsize=2)
+def statement_orders(program, copies):
+    """Counts the orders by outcome and order of statements.
+
+    A version is a time, a region and a value.
+    """
 
     def store(stores, region, key, version):
         place = "ab".index(key)
@@ -105,8 +125,9 @@ def outcomes(program, copies):
                 version = (time + tick, region, value)
                 after = store(after, region, key, version)
                 sent |= {(other, key, version) for other in range(copies) if other != region}
-            found += explore(replace(results, index, result), after, sent)
-        return found or collections.Counter([(results, (stores[0][0][2], stores[0][1][2]))])
+            rest = explore(replace(results, index, result), after, sent)
+            found.update({(end, (index, *order)): count for (end, order), count in rest.items()})
+        return found or collections.Counter([((results, (stores[0][0][2], stores[0][1][2])), ())])
 
     first = tuple((0, 0, 0 if key in program.keys else None) for key in "ab")
     return explore((...,) * len(program.steps), (first,) * copies, frozenset())

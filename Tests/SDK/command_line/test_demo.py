@@ -18,7 +18,8 @@ import pytest
 from conftest import BINARY, ROOT, end_with_parent, wait_until
 
 FIXTURES = pathlib.Path(__file__).parent / "demonstrations"
-NAMES = sorted({path.stem for path in (ROOT / "Sources/Lab/Demos/Data").glob("*.yaml")} - {"actions"})
+GUIDED = sorted({path.stem for path in (ROOT / "Sources/Lab/Demos/Data").glob("*.yaml")} - {"actions"})
+NAMES = [*GUIDED, "clock-skew", "half-a-transaction", "lost-update"]
 MEASURED = re.compile(r"\d\d:\d\d:\d\d\.\d+|\d+(?:\.\d+)? (?:µs|ms|s)\b")
 
 
@@ -100,10 +101,10 @@ class Terminal:
         os.close(self.theirs)
 
 
-@pytest.mark.parametrize("moment", ["starting a cluster", "press a key", "fault partition", "17 visitors"])
+@pytest.mark.parametrize("moment", ["starting a cluster", "press a key", "fault partition", "healed the"])
 def test_it_can_be_ended_at_any_moment(tmp_path, moment):
     options = [] if moment == "press a key" else ["--auto", "--pace", "20"]
-    terminal = Terminal("lost-update", tmp_path, *options)
+    terminal = Terminal("cut-and-heal", tmp_path, *options)
     try:
         terminal.shows(moment)
         assert termios.tcgetattr(terminal.theirs) != terminal.settings
@@ -131,7 +132,7 @@ def test_a_key_begins_each_step(tmp_path):
 
 def test_it_ends_when_nobody_reads(tmp_path):
     reading, writing = os.pipe()
-    process = start("lost-update", tmp_path, "--auto", stdin=subprocess.DEVNULL, stdout=writing)
+    process = start("cut-and-heal", tmp_path, "--auto", stdin=subprocess.DEVNULL, stdout=writing)
     os.close(writing)
     os.close(reading)
     assert process.wait(30) == 130

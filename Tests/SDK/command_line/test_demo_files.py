@@ -9,12 +9,24 @@ import pytest
 from conftest import ROOT
 
 from command_line import order_model
-from command_line.test_demo import Terminal, leaves_nothing, start
+from command_line.test_demo import GUIDED, Terminal, leaves_nothing, start
 
 US, EU, AP = order_model.REGIONS
 FILES = sorted((ROOT / "Sources/Lab/Demos/Data/files").iterdir())
 TABLE_PAGE = ROOT / "docs/reference/anomalies.md"
 READ = "SELECT n FROM data WHERE id = 'a'"
+KINDS = {
+    "causal-order": "stale read",
+    "clock-skew": "lost update",
+    "delete-or-update": "lost update",
+    "half-a-transaction": "half a transaction",
+    "lost-update": "lost update",
+    "monotonic-reads": "stale read",
+    "read-after-write": "stale read",
+    "read-your-writes": "stale read",
+    "two-winners": "two winners",
+    "write-skew": "write skew",
+}
 ADD = "UPDATE data SET n = n + 1 WHERE id = 'a'"
 
 
@@ -63,13 +75,45 @@ def test_generated_programs_have_the_outcomes_of_the_model(tmp_path, first):
             outcome: (orders, outcome not in single)
             for outcome, orders in order_model.outcomes(program, program.regions).items()
         }, f"seed {seed}"
+        assert {
+            as_in_the_model(one): one["linearizableOrders"] for one in found
+        } == order_model.linearizable_orders(program), f"seed {seed}"
+        assert all(one["linearizable"] == (one["kind"] is None) for one in found)
+        pruned = demo_json(tmp_path, "my.yaml", "--all-orders", "--prune")
+        assert pruned["pruned"] and pruned["complete"]
+        assert verdicts(pruned["outcomes"]) == verdicts(found), f"seed {seed}"
+
+
+def verdicts(outcomes):
+    return {as_in_the_model(one): (one["anomaly"], one["linearizable"]) for one in outcomes}
+
+
+def test_the_textbook_stale_read_is_only_sequentially_consistent(tmp_path):
+    name = write(tmp_path, {"in": US, "sql": ADD}, {"in": EU, "sql": READ})
+    stale, fresh = demo_json(tmp_path, name, "--all-orders")["outcomes"]
+    assert (stale["anomaly"], stale["linearizable"], stale["kind"]) == (False, False, "stale read")
+    assert (stale["orders"], stale["linearizableOrders"]) == (2, 1)
+    assert (fresh["anomaly"], fresh["linearizable"], fresh["kind"]) == (False, True, None)
+    output = demo(tmp_path, name, "--all-orders")[1]
+    assert "Only sequentially consistent: 1 of 2" in output
+    assert "docs/reference/anomalies.md#stale-read" in output
+
+
+def test_a_large_search_is_pruned_and_still_finds_every_outcome(tmp_path):
+    steps = [{"in": order_model.REGIONS[n % 3], "client": str(n), "sql": ADD} for n in range(6)]
+    found = demo_json(tmp_path, write(tmp_path, *steps, regions=[US, EU, AP]), "--all-orders")
+    assert found["pruned"] and found["complete"]
+    # The last region's own two increments always follow each other.
+    assert {(one["cells"][-1], one["kind"]) for one in found["outcomes"]} == {
+        (f"a n={n}", "lost update" if n < 6 else None) for n in range(2, 7)
+    }
 
 
 def test_the_table_of_anomalies_is_current(tmp_path):
     """REWRITE=1 updates the page."""
-    rows = ""
+    rows, anchors = "", []
     for path in FILES:
-        cells = re.findall("^title: (.*)", path.read_text()) + [f"`{path.stem}`"]
+        cells = []
         for mode in ("one-region", "eventual", "strong"):
             words = [path.stem, "--all-orders", "--json", "--consistency", mode]
             _, output, errors = demo(tmp_path, *words)
@@ -77,10 +121,22 @@ def test_the_table_of_anomalies_is_current(tmp_path):
                 cells.append("no transactions")
                 continue
             assert not errors
-            has_anomaly = any(one["anomaly"] for one in json.loads(output)["outcomes"])
-            cells.append("**anomaly**" if has_anomaly else "safe")
-        cells += re.findall('The usual fix: (.*)."', path.read_text())
-        rows += f"| {' | '.join(cells)} |\n"
+            found = json.loads(output)
+            worst = max(found["outcomes"], key=lambda one: (one["anomaly"], bool(one["kind"])))
+            verdict = "not linearizable" if worst["kind"] else "safe"
+            cells.append("**anomaly**" if worst["anomaly"] else verdict)
+            if mode == "eventual":
+                (kind,) = [one for one in found["kinds"] if one["kind"] == worst["kind"]]
+        assert kind["kind"] == KINDS[path.stem]
+        title, fix = re.search(
+            r"title: (.*)(?s:.*)The usual fix: (.*).\"", path.read_text()
+        ).groups()
+        # A kind links to the row whose fix it quotes.
+        if fix == kind["fix"]:
+            anchors.append(kind["link"].removeprefix("docs/reference/anomalies.md#"))
+            title = f'<a id="{anchors[-1]}"></a>{title}'
+        rows += f"| {' | '.join([title, f'`{path.stem}`', kind['kind'], *cells, fix])} |\n"
+    assert sorted(anchors) == sorted({kind.replace(" ", "-") for kind in KINDS.values()})
     page = re.sub(r"(?<=---\|\n)(\|.*\n)*", rows, TABLE_PAGE.read_text(), count=1)
     if os.environ.get("REWRITE"):
         TABLE_PAGE.write_text(page)
@@ -97,7 +153,12 @@ def test_a_copy_plays_an_anomaly_on_real_processes(tmp_path, name):
     played.add("at the end: " + ", ".join(first))
     outcomes = demo_json(tmp_path, "my.yaml", "--all-orders")["outcomes"]
     assert first == second
-    assert [one["anomaly"] for one in outcomes if played.issuperset(one["lines"])] == [True]
+    (outcome,) = [one for one in outcomes if played.issuperset(one["lines"])]
+    assert (outcome["kind"], outcome["anomaly"]) == (KINDS[name], name != "read-after-write")
+
+
+def test_no_demo_exists_in_both_languages():
+    assert not set(GUIDED) & {path.stem for path in FILES}
 
 
 def test_each_outcome_can_be_played(tmp_path):
@@ -196,9 +257,16 @@ def test_a_wrong_file_names_its_line(tmp_path, step, message):
     assert status != 0 and not output and "my.yaml:2" in errors and message in errors
 
 
-@pytest.mark.parametrize(("count", "message"), [(12, "cannot rule out"), (13, "1 to 12")])
-def test_a_search_that_is_too_large_claims_nothing(tmp_path, count, message):
-    steps = [{"in": order_model.REGIONS[index % 3], "sql": ADD} for index in range(count)]
+def test_a_search_that_is_too_large_prints_what_it_found_and_claims_nothing(tmp_path):
+    steps = [
+        {"in": order_model.REGIONS[n % 3], "client": str(n), "sql": ADD + " RETURNING ALL NEW *"}
+        for n in range(13)
+    ]
     name = write(tmp_path, *steps, regions=order_model.REGIONS)
     status, output, errors = demo(tmp_path, name, "--all-orders")
-    assert (status, output) == (1, "") and message in errors
+    assert (status, output) == (1, "") and "1 to 12" in errors
+    name = write(tmp_path, *steps[:12], regions=order_model.REGIONS)
+    status, output, errors = demo(tmp_path, name, "--all-orders")
+    assert status == 1 and "cannot rule out" in errors
+    assert "ANOMALY: lost update" in output and "The search is incomplete" in output
+    assert "No anomaly" not in output

@@ -35,18 +35,47 @@ def test_a_reader_steps_back_and_chooses_an_order(open_handout, size):
     press(page, "Tab", "Tab", "Enter", "ArrowDown", "Enter", "Enter")
     page.shows("Every order from here ends in an anomaly")
     press(page, "ArrowLeft", "ArrowDown", "ArrowDown", "Enter", "Enter", "Enter")
-    page.shows("as on one copy", "at the end: home hits=3")
+    page.shows("Outcome 1: linearizable", "at the end: home hits=3")
     page.button("Outcomes").press("Enter")
     page.check()
+    rows = page.tab.locator(".outcomes tbody tr").all_inner_texts()
+    assert ["ANOMALY (lost update)" in row for row in rows] == [True, True, False]
+    assert page.tab.locator(".outcomes th.statement").count() == 2
     page.button("Outcome 3").press("Enter")
     page.shows("Outcome 3: ANOMALY", "t1 < t2")
 
 
-def test_a_guided_demo_draws_its_conflict(open_handout):
-    page = open_handout("clock-skew")
-    press(page, "PageDown", "PageDown")
-    page.shows("ring price=12 lost", "clock +5")
+def test_a_stale_read_is_judged_by_its_order(open_handout):
+    page = open_handout("read-after-write", "--all-orders")
+    for label in ("Choose an order", "UPDATE", "SELECT", "deliver"):
+        page.button(label).click()
+    page.shows("price=10", "only sequentially consistent (stale read)")
     page.check()
+    page.tab.get_by_role("link", name="stale read").click()
+    assert page.tab.evaluate("document.activeElement.id") == "stale-read"
+    page.button("Choose an order").click()
+    press(page, *["ArrowLeft"] * 3)
+    for label in ("SELECT", "UPDATE", "deliver"):
+        page.button(label).click()
+    page.shows("price=10", "Outcome 1: linearizable")
+
+
+def test_a_guided_demo_draws_its_delivery(open_handout):
+    page = open_handout("stale-read")
+    press(page, *["PageDown"] * 3)
+    assert page.tab.locator(".space-time .arrow").count() == 1
+    page.check()
+
+
+def test_a_printout_has_every_step(open_handout):
+    page = open_handout("half-a-transaction", "--all-orders")
+    page.tab.emulate_media(media="print")
+    page.shows(*[f"Step {step} of 7" for step in range(1, 8)], "The outcomes of all orders")
+    assert "Next" not in page.text
+    assert page.tab.evaluate(
+        "[...document.querySelectorAll('#paper .space-time')]"
+        ".every((one) => one.scrollWidth <= one.clientWidth)"
+    )
 
 
 def test_a_joining_node_is_drawn_on_the_ring(open_handout):

@@ -20,7 +20,7 @@ DEMOS = {
     "A migration": "has 3 orders.* 1 order differs.* 0 orders differ.* all 6 orders",
     "A stale cache": "has 12, but its cache returns 10.* The cache returns 12",
     "Strong or fast": r"took \d.* took \d.* the stale 10.* Both tables return 12",
-    "Half a transaction": "is 60, not 100",
+    "Half a transaction": f"{EU} returns 60, 0",
 }
 RING_DEMOS = {
     "A node joins": r"hash [0-9a-f]{16}.* [1-4] of 12 replicas moved.* mod N, 75.0%.* all 4 items",
@@ -137,14 +137,13 @@ def test_keys_choose_a_demo_and_switch_the_layout(page):
     expect(page.button("Start: A lost update")).to_be_focused()
     assert page.tab.evaluate(UNREADABLE) == []
     page.tab.keyboard.press("Enter")
-    expect(page.button("Cut and count")).to_be_visible()
+    expect(page.button("Run", page.tab.locator("#demos"))).to_be_visible()
     page.tab.keyboard.press("PageDown")
-    expect(page.tab.locator(".is-latest")).to_contain_text("17 visitors")
-    expect(page.tab.locator(".demo-link")).to_have_text("cut")
+    expect(page.tab.locator(".is-latest")).to_contain_text("Every write is acknowledged")
+    expect(page.tab.locator(".demo-link")).to_have_text("cut2 pending")
     page.check()
-    for name in ("Heal", "Show the conflict"):
-        page.button(name, page.tab.locator("#demos")).click()
-    expect(page.tab.locator(".shows-diagram .space-time")).to_contain_text("page hits=10 lost")
+    page.button("Deliver", page.tab.locator("#demos")).click()
+    expect(page.tab.locator(".shows-diagram .space-time")).to_contain_text("home hits=2 lost")
     page.button("Clean up and finish").click()
     expect(page.tab.locator(".demo-list")).to_be_visible()
 

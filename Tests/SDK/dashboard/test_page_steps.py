@@ -173,15 +173,15 @@ def finish(page):
 
 
 DEMOS = {
-    "A lost update": (False, "(10|7), not 17"),
-    "Half a transaction": (True, f"The sum in {EU} is (60|140), not 100.* is 100 again"),
+    "A lost update": (False, "home hits=2 .* lost to home hits=1"),
+    "Half a transaction": (False, f"ann has arrived.* {EU} returns 60, 0.* The usual fix"),
     "A stale index": (True, "the query finds 0.* The query finds 1 order"),
     "A lost response": (False, "already 5.* The stock is 10, not 5.* The stock is 5"),
     "A stale read": (False, f"{US} returns 12, and {EU} returns 10"),
     "Cut and heal": (False, f"{EU} knows 2.* all 5 orders"),
     "Lose a region": (False, "had 1 of 3.* all 4 orders"),
     "Two e-mails for one order": (False, "made 2 stream records.* 1 of 2 records"),
-    "Clock skew": (False, "Both regions have 10.* 22 wins"),
+    "A later write loses to clock skew": (False, "ring price=12 .* lost to ring price=99"),
 }
 
 

@@ -42,6 +42,7 @@ steps:
       item needs manual repair.
 next:
   run bad-deploy: as an experiment
-  up --detach: or with your tables
-  backup on TABLE: enable PITR
-  backup restore TABLE --to 10:42:07: restore to a point in time
+  up --detach: or by hand
+  load: a table with traffic
+  backup on atoll-load: enable PITR
+  backup restore atoll-load --to now: or to an earlier time

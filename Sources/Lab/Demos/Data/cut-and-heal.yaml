@@ -33,6 +33,7 @@ next:
   run cut-and-heal: as an experiment
   up --detach: three regions
   load: write in all of them
-  fault partition us-east-1 eu-west-1 --for 30s: cut a link
+  fault partition us-east-1 eu-west-1: cut a link
   lag: see pending writes
+  heal --all: restore the link
   diff --wait 40s: check convergence

@@ -41,5 +41,8 @@ steps:
       waits until it recovers.
 next:
   up --detach: three regions
-  trigger add orders --exec ./mail.sh: your table, your function
-  triggers: trigger progress
+  table create orders --key id: a global table
+  trigger add orders --exec cat: a function
+  trigger add orders --exec cat --region eu-west-1: and another
+  sql "INSERT INTO orders VALUE {'id':'1'}": one order
+  triggers: both process it

@@ -42,4 +42,5 @@ steps:
       write sharding. The cost is that readers must sum the shards: {votes} votes in all.
 next:
   up throttled --detach: two regions with these limits
-  capacity: consumed capacity and throttled requests
+  load --reads 0 --hot-key 90: traffic with a hot key
+  capacity: see the throttled requests

@@ -47,7 +47,8 @@ steps:
       - {orders-of: ada, is: 1, waits: true, as: found}
     result: The query finds {found} order. To read your own write, get it from the table by its key.
 next:
-  up --detach: three regions
-  fault pause-index orders: your table; now write to it
+  up one-region --detach: three nodes
+  table create orders.json: your table, with an index
+  fault pause-index orders: then write an item to it
   pending: list pending index updates
   deliver --next: apply one change

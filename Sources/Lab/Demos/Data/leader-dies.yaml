@@ -56,5 +56,5 @@ steps:
 next:
   up one-region --detach: three nodes
   load: a table with traffic
-  fault kill us-east-1-a --for 30s: kill a node
+  fault kill us-east-1-a: kill a node
   ring: see the new leaders

@@ -33,6 +33,8 @@ steps:
       The stock is {stock}. DynamoDB recognizes the token for ten minutes, and applies the write
       once.
 next:
-  up --detach: three regions
-  fault request --effect lost-response --nth 1: now write
-  run lost-response: the same under load
+  run lost-response: as an experiment
+  up --detach: or by hand
+  load: a table with traffic
+  fault request --effect lost-response --nth 1: lose one response
+  faults: see the request

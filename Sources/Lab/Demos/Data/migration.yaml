@@ -52,7 +52,8 @@ steps:
     result: >-
       The old table has all {orders} orders. A rollback is safe as long as both tables are written.
 next:
-  run migration: as an experiment
-  up --detach: or with your tables
-  backup on TABLE: enable PITR
-  backup restore TABLE --to now --with-replicas: a second table
+  run migration: experiment
+  up --detach: or by hand
+  load: traffic
+  backup on atoll-load: enable PITR
+  backup restore atoll-load --to now --with-replicas: a copy

@@ -32,5 +32,5 @@ steps:
 next:
   run stale-cache: as an experiment
   up cached --detach: two regions with caches
-  dax: hits, misses and ages
+  dax: the caches and their hits
   dax flush: a step of your failover

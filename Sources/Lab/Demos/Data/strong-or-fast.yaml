@@ -56,4 +56,3 @@ comparison: strong-or-fast
 next:
   run strong-or-fast: under load, with a report
   run strong-or-fast --seeds 1..20: twenty times, in virtual time
-  replay strong-or-fast-strong: then watch one of them

@@ -10,8 +10,8 @@ const [main, back, next, place] =
 
 function makeStepsView({ slides }) {
   let index = 0;
-  const figure = new RingFigure({ isDemo: true });
-  function draw() {
+  const ownFigure = new RingFigure({ isDemo: true });
+  function drawSlide(index, figure) {
     const { text, log, result, rows, ring } = slides[index];
     if (ring) {
       // The figure measures itself, so it draws once it is on the page.
@@ -26,7 +26,12 @@ function makeStepsView({ slides }) {
     ];
   }
   return {
-    name: "Steps", draw, hasNext: true, place: () => `${index + 1} of ${slides.length}`,
+    name: "Steps", draw: () => drawSlide(index, ownFigure),
+    print: () => slides.map((_, place) => [
+      make("h2", {}, `Step ${place + 1} of ${slides.length}`),
+      ...drawSlide(place, new RingFigure({ isDemo: true })),
+    ]),
+    hasNext: true, place: () => `${index + 1} of ${slides.length}`,
     canMove: (direction) => index + direction in slides, move: (direction) => index += direction,
   };
 }
@@ -60,13 +65,22 @@ addEventListener("keydown", (event) => {
   const owner = target.closest(key === " " ? "button, select" : ".space-time");
   const isTaken = owner && (key === " " || owner.scrollWidth > owner.clientWidth);
   if (event.ctrlKey || event.metaKey || event.altKey || isTaken) return;
-  const choices = [...main.querySelectorAll(".choices button")];
+  const choices = [...main.querySelectorAll("button")];
   const step = { ArrowDown: 1, ArrowUp: -1 }[key];
   if (step && choices.length) choices.at((choices.indexOf(target) + step) % choices.length).focus();
   else if (key in directions) move(directions[key]);
   else return;
   event.preventDefault();
 });
+/** Fills the part of the page that replaces the current view on paper. */
+function setPrinting(isOn) {
+  const pages = isOn ? views.flatMap((view) => view.print?.() ?? []) : [];
+  document.getElementById("paper").replaceChildren(...pages.map((page) => make("section", {}, page)));
+}
+
+addEventListener("beforeprint", () => setPrinting(true));
+addEventListener("afterprint", () => setPrinting(false));
+matchMedia("print").addEventListener("change", ({ matches }) => setPrinting(matches));
 back.onclick = () => move(-1);
 next.onclick = () => move(1);
 document.title = document.querySelector("h1").textContent = demo.title;
