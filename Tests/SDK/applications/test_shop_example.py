@@ -1,4 +1,4 @@
-"""The repair that docs/how-to/applications.md describes, with the shop's audit as the oracle."""
+"""The shop example as a new user meets it, and the repair of docs/how-to/applications.md."""
 
 import json
 import os
@@ -6,7 +6,11 @@ import re
 import subprocess
 import sys
 
+import chromium
 from conftest import BINARY, run_on_schedule
+from experiments.test_run import environment as isolated_environment
+
+browser = chromium.browser
 
 
 def test_the_exported_writes_repair_the_shop(tmp_path):
@@ -49,3 +53,24 @@ def test_the_exported_writes_repair_the_shop(tmp_path):
         "python3 shop/audit.py",
     )
     assert f"all {audit[1]} orders are counted" in repaired.stdout, repaired.stdout
+
+
+def test_a_first_set_has_working_links_and_only_its_own_lesson(tmp_path, browser):
+    def atoll(*words):
+        options = {"cwd": tmp_path, "env": isolated_environment(tmp_path), "text": True}
+        return subprocess.run([BINARY, *words], capture_output=True, **options).stdout
+
+    atoll("example", "shop")
+    file = tmp_path / "shop/shop.yaml"
+    file.write_text(file.read_text().replace("python3", sys.executable))
+    output = atoll("run", "shop/shop.yaml", "--scenarios", "region-dead", "--set", "outage=5s")
+    assert "Assumed" in output
+    assert "release" not in output and "undeclared" not in output
+    (report,) = tmp_path.rglob("runs/region-dead/report.html")
+    page = chromium.Page(browser, report.as_uri())
+    links = page.tab.locator("a:has(code)").evaluate_all("all => all.map((a) => a.href)")
+    assert links and set(links) <= {path.as_uri() for path in report.parent.rglob("*")}
+    tops = [page.tab.locator(part).bounding_box()["y"] for part in ("#summary", "#notices")]
+    assert tops == sorted(tops)
+    overview = (report.parents[2] / "report.html").read_text()
+    assert overview.index("<table>") < overview.index("Assumed:")

@@ -58,7 +58,7 @@ def test_the_probe_sees_what_the_service_recorded(tmp_path, port, browser):  # n
     assert 0 < float(shown.split()[-2]) < 100 and figure(report, "latency", "p99 probe") > 0
     with report_page(browser, tmp_path) as page:
         assert report["summary"] in page.tab.inner_text("#verdict")
-        assert "faster than AWS" in page.tab.inner_text("#verdict")
+        assert "faster than AWS" in page.tab.inner_text("#notices")
         page.check_layout()
         titles = page.tab.locator("#timeline h3").all_inner_texts()
         assert titles[0] == "Probe calls per second" and "DynamoDB requests per second" in titles

@@ -88,7 +88,7 @@ extension RunRecord {
             let staysPut = router.routing.keepAlive != nil
             notes.append(
                 "Customers move one by one\(staysPut ? ", and open connections stay put" : ""). "
-                    + "For the model of earlier releases, set customers: single"
+                    + "To move them all at once, set customers: single"
                     + (staysPut ? " and the router's keep-alive: follow-dns." : ".")
             )
         }

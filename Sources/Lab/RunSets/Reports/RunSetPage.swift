@@ -31,14 +31,14 @@ struct RunSetPage {
             <h1>\(self.label(verdict)): \(self.escape(reason))</h1>
             <code>\(self.escape(self.report.command))</code>
             </header>
-            \(self.comparison)\(self.notices)\(self.ranking)
+            \(self.comparison)\(self.ranking)
             <section class="results" tabindex="0" aria-label="Results"><table>
             <thead><tr><th>\(self.report.kind == .vary ? "Setting" : "Scenario")</th>
             <th>Verdict</th><th class="number">RTO</th><th class="number">RPO</th>
             <th class="number">Lost writes</th><th class="number">Failed calls</th>
             <th>Served</th><th>Wrote</th><th>Audit</th><th>Runs</th></tr></thead>
             \(self.report.rows.map(self.render).joined())</table></section>
-            \(self.causes)\(self.paragraphs(self.report.tableNotes))
+            \(self.causes)\(self.notices)\(self.paragraphs(self.report.tableNotes))
             <small>RTO is the longest time without service. RPO is the age of the oldest write that
             was not replicated when its region failed. The audit is the verify command.</small>
             </main></body>

@@ -82,7 +82,7 @@ function showServices() {
     { title: "Restarts", kind: "number", cell: (row) => count(row.restarts) },
     { title: "Own exits", kind: "number", cell: (row) => row.exitCount ? result(row.mayExit ? "undecided" : "broken", count(row.exitCount), "warning") : "0" },
     { title: "Lost writes", kind: "number", cell: (row) => report.lostWriteExport?.services[row.name] },
-    { title: "Log", kind: "text", cell: (row) => fileLink(row.log) },
+    { title: "Log", kind: "text", cell: (row) => fileLink(row.log, 1) },
   ];
   const output = (title, text, open) => make("details", { open }, make("summary", {}, visible(title)), outputBlock(text));
   fill("services", table("Services", columns, copies), make("h3", {}, "Last output"), copies.map((copy) => [
@@ -155,7 +155,7 @@ export const outsideFold = () => report.outside && {
 
 export function showVerify() {
   const { command, text, lastOutput, log } = report.verify;
-  fill("verify", make("p", {}, code(visible(command)), `: ${visible(text)}. `, log && ["Its output is in ", fileLink(log), "."]), outputBlock(lastOutput));
+  fill("verify", make("p", {}, code(visible(command)), `: ${visible(text)}. `, log && ["Its output is in ", fileLink(log, 1), "."]), outputBlock(lastOutput));
 }
 
 export function applicationFolds() {

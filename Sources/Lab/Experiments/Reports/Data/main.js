@@ -12,7 +12,7 @@ import { showRepeat, showSettings } from "report/settings.js";
 import { causeList, causesTitle, metric, plural, showSummary } from "report/summary.js";
 import { showTimeline } from "report/timeline.js";
 import { trialFolds } from "report/trials.js";
-import { showVerdict } from "report/verdict.js";
+import { showNotices, showVerdict } from "report/verdict.js";
 
 /** Counts results for the heading of a section: `2 FAIL, 5 PASS`. */
 const tally = (rows) => ["broken", "undecided", "held", "notApplicable"]
@@ -73,6 +73,7 @@ function attempt(id, show) {
 
 attempt("verdict", showVerdict);
 if (!report.trials) attempt("summary", showSummary);
+attempt("notices", showNotices);
 controlFolds(folds().map(({ id, title, note, show, isOpen }) => {
   const fold = make("details", { id, class: "fold", open: Boolean(isOpen) || location.hash === `#${id}` },
     make("summary", {}, make("h2", {}, title), " ", note && make("span", { class: "soft" }, note)));
@@ -80,3 +81,5 @@ controlFolds(folds().map(({ id, title, note, show, isOpen }) => {
   attempt(id, show);
   return fold;
 }));
+// The results of `--all-orders` are its findings and trials.
+document.getElementById("trials")?.after(document.getElementById("notices"));

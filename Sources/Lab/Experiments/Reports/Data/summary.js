@@ -100,10 +100,13 @@ export function causeList(run, most) {
     more > 0 && make("p", {}, run === report ? link : link.textContent), exportNote(run)];
 }
 
-/** A link to a file inside the run's folder. Side by side, each run has another folder. */
-export function fileLink(path) {
-  const inside = whole.kinds ? null : /.*\/runs\/[^/]+-\d+\/([^/].*)/s.exec(path)?.[1];
-  if (!inside) return code(visible(path));
+/**
+ * A link to a file that lies `depth` folders below this page, wherever the run's folder now is.
+ * Side by side, each run has another folder.
+ */
+export function fileLink(path, depth = 0) {
+  if (whole.kinds) return code(visible(path));
+  const inside = path.split("/").slice(-1 - depth).join("/");
   return make("a", { href: inside.split("/").map(encodeURIComponent).join("/"), title: visible(path) }, code(visible(inside)));
 }
 

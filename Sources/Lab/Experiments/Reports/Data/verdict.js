@@ -5,7 +5,7 @@ import { count, date, duration, isKnown } from "report/format.js";
 
 export function showVerdict() {
   // A comparison with a baseline decides the exit status, so it is the headline.
-  const { baseline, warnings, assumptions } = report;
+  const { baseline, warnings } = report;
   // The findings below tell more than a cause.
   const cause = report.findings?.length ? null : report.cause;
   const verdict = baseline?.verdict ?? report.verdict;
@@ -33,11 +33,18 @@ export function showVerdict() {
     losses && make("p", { class: "story warning" }, result("broken", losses.text, "warning")),
     report.summary && make("p", { class: "story" }, make("bdi", {}, abridged(report.summary, 220))),
     make("p", { class: "soft" }, facts.filter(Boolean).join(" · ")),
-    warnings.filter((warning) => warning !== losses)
-      .map(({ text }) => make("p", {}, result("late", "Warning: ", "warning"), visible(text))),
-    assumptions.length > 0 && make("p", { class: "soft" }, "Assumed: ", assumptions.map(({ text }) => `${visible(text)} `)),
     previousRun(),
     report !== whole && make("a", { href: "#both" }, `On ${report.consistency.kind} tables; back to both side by side`));
+}
+
+/** The notices follow the results. The header already has the warning about losses. */
+export function showNotices() {
+  const { warnings, assumptions } = report;
+  const losses = warnings.find(({ kind }) => kind === "losses");
+  fill("notices",
+    warnings.filter((warning) => warning !== losses)
+      .map(({ text }) => make("p", {}, result("late", "Warning: ", "warning"), visible(text))),
+    assumptions.length > 0 && make("p", { class: "soft" }, "Assumed: ", assumptions.map(({ text }) => `${visible(text)} `)));
 }
 
 /** The kinds of cause that only repeat the reason of the verdict. */
