@@ -48,8 +48,8 @@ extension OutageSummary {
             switch (figure.name, figure.unit) {
             case ("detection", _): ("Noticed", "from the start until requests failed")
             case ("rto", _): ("RTO", "longest time without service")
-            case ("rpo", .seconds): ("RPO", "age of the oldest stranded write")
-            case ("rpo", .count): ("Stranded", "acknowledged writes not yet replicated")
+            case ("rpo", .seconds): ("RPO", "age of the oldest unreplicated write")
+            case ("rpo", .count): ("Unreplicated", "acknowledged writes not yet replicated")
             case ("lost", _): ("Lost", "acknowledged writes lost after the heal")
             case ("converged", _): ("Converged", "from the heal until all regions caught up")
             default: (figure.name, figure.definition)

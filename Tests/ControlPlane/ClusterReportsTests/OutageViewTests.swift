@@ -46,7 +46,7 @@ import Testing
                 Outage 2 (ongoing, as of 12.0 s): region-down us-east-1 dead
                   RTO       ≥ 12.0 s  service had not returned
                   RPO       38 ms     age of the oldest stranded write
-                  Stranded  3         acknowledged writes not yet replicated
+                  Unreplicated  3         acknowledged writes not yet replicated
                   Lost      unknown   not healed yet
                   Clients of us-east-1 moved to eu-west-1 at 2.5 s (noticed at 1.0 s).
 
@@ -54,7 +54,7 @@ import Testing
         )
         #expect(
             OutageView(self.outage, .plain).lines(fitting: 4)[1]
-                == "  RTO ≥ 12.0 s  RPO 38 ms  Stranded 3  Lost unknown"
+                == "  RTO ≥ 12.0 s  RPO 38 ms  Unreplicated 3  Lost unknown"
         )
     }
 

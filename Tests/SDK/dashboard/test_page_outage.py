@@ -55,9 +55,9 @@ def test_stranded_writes_are_shown_as_last_known(cluster: Cluster, bare_page: Pa
         cluster.put("shop", US, f"order-{number}")
     cluster.fault("region-down", US)
     visit(cluster, bare_page, "overview")
-    panel = control(bare_page.tab, "Stranded writes")
+    panel = control(bare_page.tab, "Unreplicated writes")
     expect(panel.locator("dt, dd")).to_contain_text(
-        [f"Stranded in {US}", "7 writes", "Last known, at ", "1 table without a replica"]
+        [f"Unreplicated in {US}", "7 writes", "Last known, at ", "1 table without a replica"]
     )
     cluster.heal()
     expect(panel).to_be_hidden()

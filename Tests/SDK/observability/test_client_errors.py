@@ -160,8 +160,9 @@ def test_every_terminal_view_shows_the_result_of_an_outage(cluster: Cluster) -> 
     wait_until(lambda: get(cluster, "load")["outages"][-1]["state"] == "final", 90)
     outage = get(cluster, "status")["latestOutage"]
     labels = {"detection": "Noticed", "rto": "RTO", "lost": "Lost", "converged": "Converged"}
+    rpo = {"count": "Unreplicated", "seconds": "RPO"}
     rows = [
-        f"{labels.get(row['name'], 'Stranded' if row['unit'] == 'count' else 'RPO')} {row['text']} "
+        f"{labels.get(row['name'], rpo.get(row['unit']))} {row['text']} "
         for row in outage["figures"]
     ]
     assert len(rows) == 6

@@ -9,10 +9,10 @@ import { plural } from "atoll/words.js";
 export function strandedWords(film, { region, writes, knownAt, regionalTables }) {
   const known = isKnown(knownAt) ? `Last known, at ${film.timeText(knownAt)}` : "Last known";
   return {
-    title: `Stranded in ${film.regions[region].name}`,
+    title: `Unreplicated in ${film.regions[region].name}`,
     amount: !isKnown(writes) ? "unknown" : writes > 0 ? plural(writes, "write") : "none known",
     tone: writes > 0 ? "broken" : "unknown",
-    note: isKnown(writes) ? `${known}. Later writes may be stranded too.` : "Too few nodes have reported to count its unreplicated writes.",
+    note: isKnown(writes) ? `${known}. Later writes may be unreplicated too.` : "Too few nodes have reported to count its unreplicated writes.",
     tables: regionalTables > 0 ? `${plural(regionalTables, "table")} without a replica elsewhere` : "",
   };
 }
