@@ -77,11 +77,17 @@ def measure(binary: Path, file: str, options: list[str], clock: str = "skip") ->
     return Run(report, seconds, usage.ru_maxrss / 1024)
 
 
+def read_rto(row: dict[str, Any]) -> float:
+    """Returns a row's RTO, or the lower bound if it is a range."""
+    rto = row["runs"][0]["rto"]
+    return float((rto["min"] if isinstance(rto, dict) else rto) or 0)
+
+
 def find_differences(real: dict[str, Any], skipped: dict[str, Any]) -> list[str]:
     """Returns the rows whose verdicts differ, or whose RTOs differ by over 2 % and one call."""
     found = []
     for one, other in zip(real["rows"], skipped["rows"], strict=True):
-        rtos = [row["runs"][0]["rto"] or 0 for row in (one, other)]
+        rtos = [read_rto(row) for row in (one, other)]
         if one["verdict"] != other["verdict"] or (
             abs(rtos[0] - rtos[1]) > 0.02 * rtos[0] + CALL_SECONDS
         ):

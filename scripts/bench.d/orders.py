@@ -39,7 +39,9 @@ def measure(binary: pathlib.Path, statements: list[str], *options: str) -> tuple
         path = pathlib.Path(folder, "demo.yaml")
         path.write_text(json.dumps(demo))
         started = time.monotonic()
-        output = subprocess.check_output([str(binary), "demo", str(path), "--json", *options])
+        # An incomplete search prints its outcomes too, and exits with 1.
+        command = [str(binary), "demo", str(path), "--json", *options]
+        output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
         return time.monotonic() - started, json.loads(output)
 
 
@@ -53,6 +55,7 @@ def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
             played, _ = measure(settings.binary, statements)
             times[name], found = measure(settings.binary, statements, "--all-orders")
             counts = [str(found["states"]), str(len(found["outcomes"]))]
+            counts[1] += "" if found["complete"] else ", incomplete"
             rows.append([name, *counts, f"{times[name]:.2f} s", f"{times[name] / played:.1f}"])
             slowest = max(slowest, times[name])
         targets.at_most(f"orders: six statements in {count} regions", slowest, limit, "s", 2)

@@ -161,9 +161,8 @@ public import JSON
             ends[outcome, default: []].append(index)
         }
         if found.count > Self.outcomesMax {
-            // Confirming a sample of the outcomes is enough for a report that is incomplete anyway.
-            let step = found.count / 100
-            found = stride(from: 0, to: found.count, by: step).map { found[$0] }
+            // The shortest orders come first, so a prefix would be a biased sample.
+            found = (0..<Self.outcomesMax).map { found[$0 * found.count / Self.outcomesMax] }
             self.isComplete = false
         }
         let varying = self.script.requests.indices.filter { index in
