@@ -4,7 +4,7 @@ import Foundation
 ///
 /// A line is one message, entry or record in hexadecimal, and begins with its kind. `REWRITE=1`
 /// makes the files of a format that has none, and changes no file:
-/// `docs/internals/development.md` says why.
+/// `Tests/README.md` says why.
 package struct GoldenBytes {
     private let name: String
 
@@ -46,7 +46,7 @@ package struct GoldenBytes {
         let kinds = Set(samples.compactMap(\.first)).subtracting(lines.compactMap(\.first))
         let found = lost + kinds.sorted().map { "format \(format) has no kind \($0)" }
         return found.isEmpty
-            ? [] : found + ["see \"Change a format\" in docs/internals/development.md"]
+            ? [] : found + ["see \"Change a format\" in Tests/README.md"]
     }
 
     private static func text(_ bytes: [UInt8]) -> String {

@@ -2,7 +2,7 @@
 ///
 /// One number covers all layouts, like CockroachDB's cluster version. Stored data is read by later
 /// processes and sent to other nodes, so a binary may read a format before it writes it. See
-/// `docs/internals/development.md`.
+/// `Tests/README.md`.
 public struct FormatVersions: Equatable, Sendable {
     /// The formats of this binary.
     ///

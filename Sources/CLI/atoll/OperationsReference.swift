@@ -9,13 +9,13 @@ enum OperationsReference {
             + DaxMethodDocumentation.all.map { ($0.name, "data", $0.note) }
     }
 
-    /// The page docs/reference/operations.md.
+    /// The output with `--markdown`.
     static var markdown: String {
         OperationRegistry.markdown + """
 
             ## DAX
 
-            Atoll supports all \(self.dax.count) operations of [DAX](../how-to/dax.md). \
+            Atoll supports all \(self.dax.count) operations of DAX. \
             The cluster's endpoint serves the control plane,
             and each DAX cluster serves the data plane in the protocol of the DAX clients.
 

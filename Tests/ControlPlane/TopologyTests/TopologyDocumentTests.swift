@@ -10,6 +10,15 @@ struct TopologyDocumentTests {
             path: "docs/reference/topology.md"
         )
 
+    private func readExamples() throws -> [String] {
+        let readme = URL(filePath: shippedFolder).deletingLastPathComponent().appending(
+            path: "Sources/ControlPlane/Topology/README.md"
+        )
+        return try [Self.manual, readme].flatMap {
+            self.blocks("yaml", in: try String(contentsOf: $0, encoding: .utf8))
+        }
+    }
+
     private func blocks(_ language: String, in text: String) -> [String] {
         text.components(separatedBy: "\n```\(language)\n").dropFirst().map {
             $0.components(separatedBy: "\n```")[0]
@@ -18,8 +27,7 @@ struct TopologyDocumentTests {
 
     @Test("every example of the manual is a valid topology")
     func examples() throws {
-        let text = try String(contentsOf: Self.manual, encoding: .utf8)
-        let examples = self.blocks("yaml", in: text)
+        let examples = try self.readExamples()
         #expect(examples.count == 3)
         for example in examples { _ = try read(example) }
         let everything = try read(examples[1])
@@ -31,7 +39,7 @@ struct TopologyDocumentTests {
     func keys() throws {
         let text = try String(contentsOf: Self.manual, encoding: .utf8)
         // Hosts have their own: they do not go with all other keys.
-        let example = self.blocks("yaml", in: text).suffix(2).joined()
+        let example = try self.readExamples().suffix(2).joined()
         for key in Topology.documentedKeys {
             #expect(text.contains("| `\(key)` |"), "\(key)")
             #expect(example.contains("\(key):"), "\(key)")

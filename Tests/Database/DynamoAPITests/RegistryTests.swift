@@ -1,5 +1,4 @@
 import DynamoAPI
-import Foundation
 import Testing
 
 @Suite("The registry of operations")
@@ -17,16 +16,5 @@ struct RegistryTests {
         for operation in OperationRegistry.all {
             #expect((operation.capacity == .none) == (operation.accessKind == .control))
         }
-    }
-
-    @Test("docs/reference/operations.md matches the output of atoll operations --markdown")
-    func page() throws {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().deletingLastPathComponent()
-        let page = try String(
-            contentsOf: root.appending(path: "docs/reference/operations.md"),
-            encoding: .utf8
-        )
-        #expect(page.hasPrefix(OperationRegistry.markdown + "\n## DAX\n"))
     }
 }

@@ -11,9 +11,11 @@ What the service is recorded to word in another way stands in DIFFERENT.
 import copy
 import json
 import re
+import subprocess
 
 import botocore.loaders
 import pytest
+from conftest import BINARY
 from rawhttp import Connection, request
 
 MODEL = botocore.loaders.Loader().load_service_model("dynamodb", "service-2")
@@ -506,7 +508,7 @@ def test_values_of_attributes_have_types(ask):
 
 
 def test_the_model_is_covered():
-    """Operations that are here are all tested, by the table in the documents."""
-    text = open(__file__.replace("Tests/SDK/dynamodb_api/test_exact_constraints.py", "docs/reference/operations.md")).read()
+    """Operations that are here are all tested, by the table of `atoll operations`."""
+    text = subprocess.check_output([BINARY, "operations", "--markdown"], text=True)
     here = re.findall(r"^\| (\w+) \| (?!triggers )[^|]+ \| (?:yes|partly) \|", text, re.MULTILINE)
     assert sorted(OPERATIONS + REFUSED) == sorted(name for name in here if name in MODEL["operations"])

@@ -2,7 +2,7 @@
 
 Transcripts, and the files that they use, are followed by `test_pages.py` and
 `test_pages_commands.py`. Here are the other kinds: `sh` and `python` are run and must succeed,
-`yaml` and `jsonl` are read by the binary.
+`yaml` is read by the binary.
 """
 import collections
 import json
@@ -25,8 +25,7 @@ UNTRIED = {
     "builds, tests or measures Atoll itself": {
         "README": ["scripts/atoll up"],
         "install": ["docker build"],
-        "development": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench",
-                        "scripts/release", "scripts/atoll operations", "PYTHONPATH=Tests/SDK"]},
+        "development": ["scripts/build"]},
     "takes minutes of all processors": {
         "campaigns": ["atoll campaign --seeds", "atoll campaign cut.yaml",
                       "atoll campaign --explore", "atoll run app.yaml"],
@@ -84,7 +83,6 @@ def blocks_of(path):
             "demo": language == "yaml" and "- say:" in text,
             "experiment": language == "yaml" and ("steps:" in text or "services:" in text),
             "topology": language == "yaml",
-            "history": language == "jsonl",
             "script": language in ("sh", "python"),
         }
         yield Block(path.stem, next((kind for kind, fits in kinds.items() if fits), None), text)
@@ -266,6 +264,7 @@ def test_an_experiment_holds_in_virtual_time_or_is_read(clone, block):
 
 
 def test_the_lines_of_histories_are_read(clone):
-    (clone.directory / "it.jsonl").write_text("".join(block.text for block in of_kind("history")))
+    page = (ROOT / "Sources/Verification/History/README.md").read_text()
+    (clone.directory / "it.jsonl").write_text("".join(text for _, text in BLOCK.findall(page)))
     printed = clone.run("atoll history check it.jsonl")
     assert "2 operations and 1 page on 3 keys, 1 replica event, 1 final state" in printed, printed

@@ -1,5 +1,5 @@
 extension OperationRegistry {
-    /// The first part of docs/reference/operations.md; `atoll operations` appends DAX.
+    /// The first part of `atoll operations --markdown`, which appends DAX.
     public static var markdown: String {
         var text = """
             # Operations
@@ -7,9 +7,7 @@ extension OperationRegistry {
             Atoll supports every operation of DynamoDB and DynamoDB Streams, and Lambda's \
             operations on event source
             mappings. The permissions are those that policies must allow, \
-            where they are enforced
-            ([security](../how-to/security.md)).
-            `atoll operations --markdown` prints this page.
+            where they are enforced.
 
             | operation | area | supported | notes | capacity units | permission |
             |---|---|---|---|---|---|

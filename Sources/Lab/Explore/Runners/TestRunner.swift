@@ -55,7 +55,7 @@ struct TestRunnerCommand: Codable, Sendable {
     var forks = false
 }
 
-/// An adapter's message, as `docs/reference/runner-protocol.md` describes it.
+/// An adapter's message, as `Sources/Lab/Explore/README.md` describes it.
 ///
 /// Only the pytest plugin pauses and forks.
 struct RunnerMessage: Codable, Sendable {

@@ -17,7 +17,7 @@ import (
 
 const protocolVersion = 2
 
-// A runner speaks the protocol of docs/reference/runner-protocol.md.
+// A runner speaks the protocol of Sources/Lab/Explore/README.md.
 type runner struct {
 	explorer *url.URL
 	client   http.Client

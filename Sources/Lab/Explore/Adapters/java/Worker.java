@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
-/** Runs the tests that the explorer names, as docs/reference/runner-protocol.md describes. */
+/** Runs the tests that the explorer names, as Sources/Lab/Explore/README.md describes. */
 final class Worker<T> {
   private static final int PROTOCOL = 2;
   private static final int RESPONSE_SIZE_MAX = 1 << 20;

@@ -1,4 +1,4 @@
-// The runner's side of docs/reference/runner-protocol.md.
+// The runner's side of Sources/Lab/Explore/README.md.
 "use strict";
 
 const { post } = require("./channel.cjs");
