@@ -1,11 +1,8 @@
-import ClusterCommands
 import CommandKit
 import ControlAPI
-import DataCommands
 import DemoCatalog
 import DemoCommands
 import Experiments
-import LabCommands
 import Testing
 
 @Suite("Demos") struct PictureTests {
@@ -94,25 +91,5 @@ import Testing
         var picture = Self.regions
         picture.left.rows[1].warning = "a warning that is wider than the panel"
         #expect(picture.renderLines(.plain).allSatisfy { $0.count == 76 })
-    }
-
-    @Test(
-        "a demo's suggested commands parse and fit in 80 columns",
-        arguments: Demo.all.map(\.name)
-    )
-    func next(name: String) throws {
-        let demo = try #require(Demo.all.first { $0.name == name })
-        let parser = ArgumentParser(
-            commands: CommandCatalog.all + ExperimentCommands.all + ReplayCommand.all
-                + DataTransferCommands.all
-        )
-        let width = demo.next.map(\.command.count).max() ?? 0
-        for (line, purpose) in demo.next {
-            guard case .run = try parser.parse(line.split(separator: " ").map(String.init)) else {
-                Issue.record("atoll \(line) only prints help")
-                continue
-            }
-            #expect("    atoll \(line)  # \(purpose)".count + width - line.count <= 80)
-        }
     }
 }

@@ -86,7 +86,8 @@ def test_every_view_has_the_verdict_the_cause_and_the_notices(runs, browser, nam
         assert report["cause"]["kind"] == "no-failover"
         facts.append(report["cause"]["sentence"])
     terminal = done.stdout.split("\n::")[0]
-    for view in (terminal, "".join(suite.itertext()), page.tab.locator("header").inner_text()):
+    top = " ".join(page.tab.locator("header, #notices").all_inner_texts())
+    for view in (terminal, "".join(suite.itertext()), top):
         assert [fact for fact in facts if fact not in " ".join(view.split())] == []
 
 
