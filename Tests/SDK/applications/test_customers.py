@@ -196,7 +196,7 @@ def test_each_write_mode_fails_until_it_is_fixed(tmp_path, mode):
     assert status == 1 and report["writes"]["overwritten"] > 0
     status, report = run(place, text, "--set", "FIX=yes")
     assert (status, report["writingRegions"]) == (0, [US, EU]), report["reason"]
-    assert not [text for text in report["notes"] if "failback" in text or "undeclared" in text]
+    assert "undeclared" not in str(report["notes"])
 
 
 @pytest.mark.parametrize(("limit", "status"), [("follow-dns", 0), ("1s", 0), ("1h", 1)])

@@ -7,10 +7,9 @@ parameters: {MODE: one-region, FIX: "no"}
 services:
   api: python3 api.py
 router: {service: api, policy: failover, checks: none, ttl: 1s}
-operator: {after: 2s, run: python3 runbook.py, failback: {run: python3 runbook.py back}}
+operator: {after: 2s, run: python3 runbook.py}
 probe: {url: "/points/{n}", method: POST, rate: 10}
 steps:
   - {at: 3s, fault: slow us-east-1 eu-west-1 --latency 2s --for 10s}
   - {at: 4s, do: route off us-east-1}
-  - {at: 14s, do: route on us-east-1}
 expect: [rto < 8s, lost = 0]

@@ -1,17 +1,14 @@
-"""Makes the other region the writer, and then moves the customers there; `back` undoes that."""
+"""Makes the other region the writer, and then moves the customers there."""
 
 import os
 import subprocess
-import sys
 
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
-failed = os.environ["ATOLL_FAILED_REGION"]
-other = "eu-west-1" if failed == "us-east-1" else "us-east-1"
-is_failback = sys.argv[1:] == ["back"]
-old, new = (other, failed) if is_failback else (failed, other)
+old = os.environ["ATOLL_FAILED_REGION"]
+new = "eu-west-1" if old == "us-east-1" else "us-east-1"
 config = Config(connect_timeout=1, read_timeout=1, retries={"total_max_attempts": 1})
 
 
@@ -28,4 +25,4 @@ try:
 except (BotoCoreError, ClientError):
     # The old writer is down. Taking over now gives up the points that it has not replicated.
     set_writer(new)
-subprocess.run(["atoll", "route", "on" if is_failback else "off", failed], check=True)
+subprocess.run(["atoll", "route", "off", old], check=True)
