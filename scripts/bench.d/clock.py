@@ -58,7 +58,7 @@ def measure(binary: Path, file: str, options: list[str], clock: str = "skip") ->
         (folder / "shop/production.yaml").write_text(shop.replace("rto < 8s", "rto < 180s"))
         (folder / "light.yaml").write_text(LIGHT)
         (folder / "api.cjs").write_text(LIGHT_SERVICE)
-        command = [str(binary), "run", file, "--isolate", "--output", "out", "--clock", clock]
+        command = [str(binary), "run", file, "--output", "out", "--clock", clock]
         start = time.monotonic()
         with (folder / "log").open("w") as log:
             child = subprocess.Popen(

@@ -26,7 +26,7 @@ def measure(binary: pathlib.Path, selection: str, options: list[str]) -> dict[st
         subprocess.run([binary, "example", "shop"], cwd=folder, check=True, capture_output=True)
         started = time.monotonic()
         done = subprocess.run(
-            [str(binary), "run", "shop/shop.yaml", "--set", "COUNTER=regional", "--isolate"]
+            [str(binary), "run", "shop/shop.yaml", "--set", "COUNTER=regional"]
             + ["--scenarios", selection, "--output", "set", *options],
             cwd=folder,
             env={"PATH": f"{HOME}/.venv/bin:{os.environ['PATH']}", "HOME": folder},

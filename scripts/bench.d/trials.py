@@ -45,7 +45,7 @@ def measure(binary: str, plan: dict[str, Any]) -> tuple[float, int]:
         path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
         start = time.monotonic()
         done = subprocess.run(
-            [binary, "run", "app.yaml", "--all-orders", "--isolate", "--json"],
+            [binary, "run", "app.yaml", "--all-orders", "--json"],
             cwd=folder,
             env={**os.environ, "PATH": path, "ATOLL_DIR": folder},
             capture_output=True,

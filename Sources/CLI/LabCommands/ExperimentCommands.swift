@@ -37,7 +37,7 @@ public enum ExperimentCommands {
         --parameter NAME=VALUE: set a CloudFormation parameter; may be repeated
         --hold: after the steps, keep everything running until Ctrl-C, then report
         --keep: keep the cluster's data, and print the commands that start it again
-        --isolate: give the program dummy AWS credentials instead of yours
+        --keep-credentials: let commands use your AWS credentials and reach AWS
         --immediate: immediate mode: no table waiters, no stale reads within a region
         --minute DURATION: FIS templates: length of one template minute, such as 2s
         --region REGION: FIS templates: region to start in (default: from its ARNs)

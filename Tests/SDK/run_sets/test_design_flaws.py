@@ -39,7 +39,7 @@ def copy_shop(folder, flaw=None):
 def run_scenarios(folder, selection):
     """Returns the exit status, and the rows by scenario."""
     done = subprocess.run(
-        [BINARY, "run", "shop.yaml", "--scenarios", selection, "--output", "set", "--isolate"],
+        [BINARY, "run", "shop.yaml", "--scenarios", selection, "--output", "set"],
         cwd=folder,
         env={"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(folder)},
     )

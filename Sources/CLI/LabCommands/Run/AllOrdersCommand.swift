@@ -14,8 +14,8 @@ enum AllOrdersCommand {
         "--set", "--parameter", "--tables", "--add-replicas", "--time",
     ]
     private static let otherOptions = [
-        "--all-orders", "--trial", "--hold", "--consistency", "--isolate", "--immediate", "--check",
-        "--output", "--verbose", "--json",
+        "--all-orders", "--trial", "--hold", "--consistency", "--keep-credentials", "--immediate",
+        "--check", "--output", "--verbose", "--json",
     ]
 
     /// Returns the exit code, or nil if the command line asks for no trial.
@@ -88,7 +88,7 @@ enum AllOrdersCommand {
         for option in self.valueOptions + ["--consistency"] {
             arguments += command.optionValues(option).flatMap { [option, $0] }
         }
-        arguments += ["--isolate", "--all-orders"].filter(command.hasOption)
+        arguments += ["--keep-credentials", "--all-orders"].filter(command.hasOption)
         return arguments.map(TextEscaper.quoteForShell).joined(separator: " ")
     }
 }

@@ -181,7 +181,7 @@ struct RunCommand {
         loader.hasProbe = command.hasOption("--probe")
         loader.waitsForProgram = command.hasOption("--wait")
         loader.isImmediate = command.hasOption("--immediate")
-        loader.isIsolated = command.hasOption("--isolate")
+        loader.keepsCredentials = command.hasOption("--keep-credentials")
         loader.templateParameters = try TemplateParameters.parseOption(of: command)
         loader.scenario = command.optionValue("--scenario")
         loader.expectations = command.optionValues("--expect")
@@ -286,7 +286,8 @@ struct RunCommand {
             arguments += self.command.optionValues(option).flatMap { [option, $0] }
         }
         if let consistency { arguments += ["--consistency", consistency] }
-        arguments += ["--wait", "--immediate", "--isolate", "--hold"].filter(self.command.hasOption)
+        let flags = ["--wait", "--immediate", "--keep-credentials", "--hold"]
+        arguments += flags.filter(self.command.hasOption)
         if !self.command.program.isEmpty { arguments += ["--"] + self.command.program }
         return arguments.map(TextEscaper.quoteForShell).joined(separator: " ")
     }

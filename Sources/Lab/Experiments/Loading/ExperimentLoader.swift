@@ -20,7 +20,7 @@ public struct ExperimentLoader {
     public var timeScale: TimeScale?
     public var waitsForProgram = false
     public var isImmediate = false
-    public var isIsolated = false
+    public var keepsCredentials = false
     /// Whether `--all-orders` was given.
     public var isForTrials = false
     /// The values of `--set`.
@@ -111,7 +111,7 @@ public struct ExperimentLoader {
         plan.templateParameters.merge(self.templateParameters) { $1 }
         plan.tables += self.tables.map { Files.absolutePath($0) }
         plan.isImmediate = self.isImmediate
-        plan.isIsolated = self.isIsolated
+        plan.keepsCredentials = self.keepsCredentials
         return plan
     }
 

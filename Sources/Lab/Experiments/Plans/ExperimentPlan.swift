@@ -148,8 +148,8 @@ public struct ExperimentPlan: Sendable {
     var healsAtLimit = false
     /// Whether `--immediate` was given; the topology can also turn immediate mode on.
     var isImmediate = false
-    /// Whether programs get dummy AWS credentials instead of the user's.
-    var isIsolated = false
+    /// Whether commands get the user's AWS credentials, and may reach AWS.
+    var keepsCredentials = false
     public var steps: [Step] = []
     var alarms: [ReplicationLatencyAlarm] = []
     public var expectations: [Expectation] = []

@@ -42,7 +42,7 @@ import Topology
         // A cluster that checks signatures supplies its own key, which AWS rejects.
         let hasClusterKey = topology.security.signatures == .checked
         var granted = access.addingCredentials(to: own)
-        if plan.isIsolated || !plan.functionServices.isEmpty {
+        if !plan.keepsCredentials || !plan.functionServices.isEmpty {
             granted = (hasClusterKey ? granted : granted.withDummyKey)
                 .withoutCredentialProviders(in: directory.path)
         }

@@ -12,7 +12,7 @@ public struct ExperimentExport {
     private var root = YAMLNode(mapping: [])
 
     /// The options of `atoll run` that have no key in a file.
-    public static let remainingFlags = ["--wait", "--immediate", "--isolate"]
+    public static let remainingFlags = ["--wait", "--immediate", "--keep-credentials"]
 
     /// Reads the experiment `name`, from which `plan` was loaded with the options in `values`.
     public init(named name: String?, plan: ExperimentPlan, values: (String) -> [String])
