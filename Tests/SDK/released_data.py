@@ -1,6 +1,6 @@
 """Makes a release's fixtures in released/ with the released binary.
 
-    .venv/bin/python Tests/SDK/released_data.py COMMIT "$(scripts/earlier COMMIT)"
+    .venv/bin/python Tests/SDK/released_data.py COMMIT BINARY
 
 Each archive holds a working directory and expected.json: what the released binary itself returned.
 """
@@ -10,8 +10,6 @@ import pathlib
 import sys
 
 import released_clusters
-import released_demos
-import released_drafts
 import released_explore
 import released_format_17
 import released_histories
@@ -30,7 +28,7 @@ MAKERS = {
         for release in released_format_17.RELEASES
     },
 }
-for module in (released_runs, released_histories, released_demos, released_drafts):
+for module in (released_runs, released_histories):
     for release in module.RELEASES:
         MAKERS[release].append(functools.partial(module.make_fixture, release))
 

@@ -7,7 +7,7 @@ import tempfile
 
 from conftest import ROOT
 from released_archives import create, pack, pack_expected
-from surface.programs import Project
+from user_project import Project
 
 SHOP = """\
 def restock(table):

@@ -7,7 +7,7 @@ from released_archives import pack, pack_expected
 from released_clusters import Writer, attributes, index, key_schema, make, run_released
 from released_contents import EU, OHIO, US, call, contents
 
-RELEASES = ("1d7b5777", "b521cd32", "60046176", "15a87f462")
+RELEASES = ("1d7b5777", "b521cd32", "60046176", "15a87f462", "f07cdfcd8")
 ACCOUNT = "000000000000"
 # These members of a table's description are measured in the background, or reset every day.
 UNSTABLE = {"ItemCount", "TableSizeBytes", "IndexSizeBytes", "NumberOfDecreasesToday", "timestamp"}

@@ -10,9 +10,9 @@ import time
 from conftest import BINARY, Cluster, regions_text
 from released_archives import create, pack, pack_expected
 from released_runs import read
-from surface.programs import Project
+from user_project import Project
 
-RELEASES = ("60046176", "15a87f462")
+RELEASES = ("60046176", "15a87f462", "f07cdfcd8")
 SHAPES = ("dead", "silent", "cut", "refuse", "errors", "slow")
 FAULTS = {
     **{f"region-{shape}": f"region-down us-east-1 --shape {shape} --for 2s" for shape in SHAPES},

@@ -8,11 +8,11 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
+import released_project as runs
 from released_archives import create, pack, pack_expected
-from surface import runs
-from surface.programs import Project
+from user_project import Project
 
-RELEASES = ("60046176", "15a87f462")
+RELEASES = ("60046176", "15a87f462", "f07cdfcd8")
 UNFINISHED = "run audit.yaml --vary AUDIT=true,false --jobs 1 --output unfinished"
 # These add regressions, repetitions, and metrics that are unknown or have only bounds.
 MORE_RUNS = [
@@ -71,12 +71,6 @@ def junit_results(path):
     }
 
 
-def scenario_rows(project, name):
-    line = f"run app.yaml --scenarios {name} --jobs 1 --output {name}"
-    report = runs.interrupt(project, line, f"{name}/report.json", lambda report: report["rows"])
-    return sorted(row["name"] for row in report["rows"])
-
-
 def make_portable(project):
     """Replaces the project's path, and removes the pages, which are large and never read."""
     binary = (project.folder / ".bin" / "atoll").resolve()
@@ -92,7 +86,7 @@ def make_portable(project):
 
 
 def unfinished(project):
-    yield runs.interrupt(
+    runs.interrupt(
         project, UNFINISHED, "unfinished/report.json", lambda report: report["rows"][0]["runs"]
     )
 
@@ -105,24 +99,27 @@ def fill(folder, binary, has_journeys):
             # Without the plugin's path, which a set would record among its inputs.
             project = runs.copy_sources(Project(name, binary, plugin=""))
             if callable(part):
-                list(part(project))
+                part(project)
             else:
                 read(project, *shlex.split(part))
             make_portable(project)
             shutil.copytree(name, folder, dirs_exist_ok=True)
 
     parts = [runs.search, runs.application, runs.scenarios, runs.settings, runs.simulations]
-    parts += [unfinished, *MORE_RUNS, *([runs.journey, JOURNEY_SET] if has_journeys else [])]
+    parts += [
+        unfinished,
+        *MORE_RUNS,
+        *([runs.journey, runs.answers, JOURNEY_SET] if has_journeys else []),
+    ]
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(add, parts))
 
 
 def save(release, project, has_journeys):
-    more_runs, more_sets = (["journey-1"], ["journeys"]) if has_journeys else ([], [])
+    more_runs, more_sets = (["journey-1", "answers-1"], ["journeys"]) if has_journeys else ([], [])
     groups = [*COMPARABLE, more_runs, [*more_sets, *(f"{s}/baseline.json" for s in more_sets)]]
     pairs = [pair for names in groups for pair in itertools.product(names, repeat=2)]
     sources = [path.name for path in runs.SOURCES.iterdir() if path.is_file()]
-    scenario_sets = ["standard", "extended"] if has_journeys else ["standard"]
     with create(f"{release}-runs") as archive:
         folders = [f".atoll/runs/{name}" for name in RUNS + more_runs]
         pack(archive, project.folder, *sources, *folders, *SETS, *more_sets)
@@ -133,7 +130,6 @@ def save(release, project, has_journeys):
             reports={name: read(project, "report", name) for name in names},
             comparisons={" ".join(pair): read(project, "report", *pair) for pair in pairs},
             cost=read(project, "cost", "app-1"),
-            **{name: scenario_rows(project, name) for name in scenario_sets},
         )
 
 

@@ -118,7 +118,7 @@ def measure_scenario(binary: pathlib.Path, folder: pathlib.Path) -> float:
 def find_release(settings: SimpleNamespace, release: str = RELEASE) -> pathlib.Path:
     if settings.baseline:
         return pathlib.Path(settings.baseline).resolve()
-    command = [str(HOME / "scripts/earlier"), "--optimised", release]
+    command = [str(HOME / "scripts/bench.d/build-baseline"), release]
     built = subprocess.run(command, stdout=subprocess.PIPE, text=True)
     if built.returncode:
         raise BenchError("there is no binary to compare with; name one: --baseline FILE")

@@ -31,7 +31,6 @@ class Group:
     prepare: tuple[str, ...] = ()
     sdk: tuple[str, ...] = ()
     pytest: tuple[str, ...] = ()
-    earlier: tuple[str, ...] = ()
     swift: tuple[str, ...] = ()
     run: tuple[str, ...] = ()
     paths: tuple[str, ...] = ()

@@ -10,7 +10,7 @@ import shlex
 import signal
 import sys
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
 import groups
@@ -51,7 +51,6 @@ class Tiers:
         self,
         name: str,
         arguments: Sequence[str],
-        variables: Mapping[str, str] | None = None,
         environment: str = ".venv",
     ) -> None:
         workers = WORKERS if self.is_optimized else UNOPTIMIZED_WORKERS
@@ -61,7 +60,6 @@ class Tiers:
         variables = {
             "PYTHONPATH": os.pathsep.join(filter(None, search_path)),
             "ATOLL_BINARY": os.environ.get("ATOLL_BINARY") or str(binary),
-            **(variables or {}),
         }
         if not self.is_optimized:
             variables["ATOLL_QUICK"] = "1"
@@ -113,12 +111,8 @@ class Tiers:
 
     def group_sdk_tests(self, group: Group) -> None:
         self.install("ci")
-        variables = {}
-        for release in group.earlier:
-            output = self.steps.run(f"build {release}", ["scripts/earlier", release])
-            variables["ATOLL_EARLIER_BINARY"] = output.splitlines()[-1]
         arguments = [f"--slow-group={group.name}", *group.pytest]
-        self.pytest(f"{group.name}: SDK tests", arguments, variables)
+        self.pytest(f"{group.name}: SDK tests", arguments)
 
     def groups(self, selected: Sequence[Group]) -> None:
         for group in selected:

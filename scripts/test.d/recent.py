@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 
 import groups
-from groups import Group, UsageError, git
+from groups import Group, git
 from steps import StepFailed, Steps, StepUnfinished, clock
 
 # A fresh clone does not record which commits are new, so their dates decide.
@@ -60,11 +60,6 @@ def select(base: str | None) -> list[Group]:
 def reason_to_leave_out(group: Group, seconds_left: float) -> str | None:
     if not group.ci:
         return "never runs in CI"
-    for release in group.earlier:
-        try:
-            groups.commit(release)
-        except UsageError:
-            return f"this checkout lacks the commit {release}"
     if group.minutes * 60 > seconds_left:
         return f"{clock(max(seconds_left, 0))} remained"
     return None

@@ -8,7 +8,7 @@ import urllib.parse
 
 import pytest
 from conftest import regions_text, wait_until
-from surface.tour import request
+from control_api import request
 
 US, EU = "us-east-1", "eu-west-1"
 

@@ -6,7 +6,7 @@ import pytest
 from released_archives import unpack
 from released_explore import explore
 from released_format_17 import RELEASES
-from surface.programs import Project
+from user_project import Project
 
 # The other members are text for people, or depend on the order of the trials.
 MEMBERS = ("class", "effect", "test", "file", "line", "function", "operation", "table", "index")

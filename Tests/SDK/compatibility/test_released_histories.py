@@ -1,12 +1,14 @@
 """A release's histories keep their verdicts and metrics. released_histories.py records them."""
 
+import json
+import shutil
 from types import SimpleNamespace
 
 import pytest
-from released_archives import unpack
+from released_archives import FIXTURES, unpack
 from released_histories import FAULTS, RELEASES, measure, recording_cluster
 from released_runs import read
-from surface.programs import Project
+from user_project import Project
 
 from compatibility.test_released_runs import assert_same_facts
 
@@ -36,3 +38,28 @@ def test_a_history_is_measured_as_before(released, fault):
         # That release's RPO left out the writes that could not reach the denied region.
         measured[1] = measured[1] | {"value": 0.411563}
     assert_same_facts(now, then | {"expectations": measured})
+
+
+def test_a_history_of_the_first_release_is_checked(tmp_path):
+    history = shutil.copy(FIXTURES / "5563df2-history.jsonl", tmp_path)
+    assert read(Project(tmp_path), "history", "check", history)["json"]["verdict"] == "good"
+
+
+def test_a_scenario_of_the_first_release_keeps_its_faults_and_omissions(tmp_path):
+    project = Project(tmp_path)
+    scenario = json.loads((FIXTURES / "5563df2-scenario.json").read_text())
+    del scenario["bug"], scenario["failure"]
+    scenario["faults"] = [{"at": 0, "lasts": 1_000_000, "node": 0, "fault": "pause"}]
+
+    def operations(keys=(), numbers=()):
+        scenario["workload"].update(skippedKeys=list(keys), skippedOperations=list(numbers))
+        project.write({"s.json": json.dumps(scenario)})
+        shutil.rmtree(tmp_path / "history", ignore_errors=True)
+        done = project.atoll("sim", "--replay", "s.json", "--record", "history")
+        files = list(tmp_path.glob("history/*.jsonl"))
+        assert files, done.stderr
+        return sum(file.read_text().count('"invoke"') for file in files)
+
+    everything = operations()
+    assert operations(numbers=[1, 2]) < everything
+    assert operations(keys=range(scenario["workload"]["keys"])) < everything

@@ -1,4 +1,4 @@
-"""`atoll cluster upgrade` between copies of today's binary. test_upgrades.py uses releases."""
+"""`atoll cluster upgrade` between copies of today's binary."""
 import json
 import os
 import pathlib

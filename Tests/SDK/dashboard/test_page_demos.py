@@ -8,8 +8,8 @@ import urllib.request
 
 import pytest
 from conftest import Cluster, regions_text, wait_until
+from control_api import request
 from playwright.sync_api import Error, expect
-from surface.tour import request
 
 from dashboard.test_page import EU, US, Page, address, browser  # noqa: F401
 from dashboard.test_page_steps import TIMEOUT_MS, appears, leftovers

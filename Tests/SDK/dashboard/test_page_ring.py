@@ -5,8 +5,8 @@ import re
 
 import pytest
 from conftest import Cluster
+from control_api import request
 from playwright.sync_api import expect
-from surface.tour import request
 
 from dashboard import test_page_data
 from dashboard.test_page_data import HOSTILE, check_narrow, control, press, visit

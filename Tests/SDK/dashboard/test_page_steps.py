@@ -6,8 +6,8 @@ import re
 
 import pytest
 from conftest import Cluster, regions_text, wait_until
+from control_api import request
 from playwright.sync_api import expect
-from surface.tour import request
 
 from dashboard.test_page import EU, US, Page, address, browser  # noqa: F401
 

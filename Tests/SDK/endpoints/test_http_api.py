@@ -14,8 +14,10 @@ import sys
 
 import pytest
 from conftest import BINARY, ROOT, Cluster, regions_text, wait_until
+from control_api import request
 from openapi_spec_validator import validate
-from surface.tour import EAST, WEST, add_transaction_and_alarm, request
+
+EAST, WEST = "us-east-1", "eu-west-1"
 
 SCHEMATHESIS = ROOT / ".venv-schemathesis" / "bin" / "schemathesis"
 SEED = os.environ.get("HTTP_API_SEED", "1")
@@ -29,6 +31,21 @@ EXAMPLES = {
     "/v1/item": {"table": "orders", "key": {"pk": {"S": "k"}}},
     "/v1/dynamodb": {"region": EAST, "operation": "Scan", "request": {"TableName": "orders"}},
 }
+
+
+def add_transaction_and_alarm(cluster):
+    writes = [{"Put": {"TableName": "orders", "Item": {"pk": {"S": key}}}} for key in "az"]
+    cluster.client(EAST).transact_write_items(TransactItems=writes)
+    cluster.client(EAST, service="cloudwatch").put_metric_alarm(
+        AlarmName="errors",
+        Namespace="AWS/DynamoDB",
+        MetricName="UserErrors",
+        Statistic="Sum",
+        Period=60,
+        EvaluationPeriods=1,
+        Threshold=100,
+        ComparisonOperator="GreaterThanThreshold",
+    )
 
 
 @pytest.fixture(scope="module")

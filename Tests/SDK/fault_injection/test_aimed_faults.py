@@ -9,7 +9,9 @@ import sys
 import pytest
 from botocore.exceptions import ClientError, ConnectionClosedError
 from conftest import BINARY, ROOT, Cluster, end_with_parent, regions_text, wait_until
-from surface.tour import EAST, WEST, request
+from control_api import request
+
+EAST, WEST = "us-east-1", "eu-west-1"
 
 TOPOLOGY = regions_text(EAST, WEST, network="{latency: none}")
 KEY = {"TableName": "shop", "Key": {"pk": {"S": "tea"}}}

@@ -14,7 +14,7 @@ import pytest
 from botocore.exceptions import BotoCoreError
 from closed import EU, US, ClosedCluster
 from conftest import BINARY, error_of, typed, unique, wait_until
-from surface.tour import request
+from control_api import request
 
 LOG_CAPACITY = 4096
 

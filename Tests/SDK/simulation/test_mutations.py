@@ -7,9 +7,16 @@ from ctypes.util import find_library
 
 import pytest
 from conftest import BINARY, report_retry
-from surface.names import UNKNOWN, alternatives, atoll
 
-BUGS = alternatives(atoll("sim", "--bug", UNKNOWN))
+
+def injected_bugs():
+    """The error for an unknown bug lists the known ones."""
+    command = [BINARY, "sim", "--bug", "unknown"]
+    error = subprocess.run(command, capture_output=True, text=True, check=False).stderr
+    return error.partition("Available bugs: ")[2].splitlines()[0].split(", ")
+
+
+BUGS = injected_bugs()
 # Some checks exist for particular bugs. Another check must not hide that one of them is broken.
 BUGS_BY_CHECK = {
     "index": "index-entry-left index-backfill-skips local-entry-left snapshot-without-entries",

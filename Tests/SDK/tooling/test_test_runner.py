@@ -123,11 +123,10 @@ def test_touched_groups_that_guard_verdicts_get_the_time_first(project: Project)
 def test_groups_that_cannot_run_are_listed(project: Project) -> None:
     project.add_group("long", minutes=30, paths="own/")
     project.add_group("excluded", ci="no")
-    project.add_group("upgrade", earlier="0123abcd")
     project.add_group("short", minutes=1)
     project.commit("src/a", "own/a")
     output = project.run("recent --minutes 20")
-    left_out = dict.fromkeys(["long", "excluded", "upgrade"], "left out")
+    left_out = dict.fromkeys(["long", "excluded"], "left out")
     assert results(output) == left_out | {"short": "passed"}
     assert project.recorded() == ["short"] and "'recent' passed" not in output
     assert results(project.run("recent --minutes -3")) == left_out | {"short": "left out"}

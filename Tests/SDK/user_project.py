@@ -8,32 +8,6 @@ import sys
 from conftest import BINARY, ROOT, end_with_parent
 
 PLUGIN = ROOT / "scripts" / "python"
-SHOP = """\
-def restock(table):
-    table.update_item(
-        Key={"pk": "tea"}, UpdateExpression="ADD qty :n", ExpressionAttributeValues={":n": 1})
-"""
-TESTS = """\
-import os
-import boto3
-import shop
-
-table = boto3.resource("dynamodb").create_table(
-    TableName="shop", BillingMode="PAY_PER_REQUEST",
-    KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
-    AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
-
-
-def test_restock():
-    table.put_item(Item={"pk": "tea"})
-    shop.restock(table)
-
-
-# The exploration reports this test in a note.
-def test_passes_once():
-    shop.restock(table)
-    os.mkdir(os.environ["ATOLL_DIR"] + "/passed")
-"""
 
 
 class Project:

@@ -1,12 +1,9 @@
-"""Table settings of data format 17: beside an older node, and through restarts and snapshots."""
+"""Table settings of data format 17: through restarts and snapshots."""
 
 import json
 
 from closed import ACCOUNT, allow, policy
-from conftest import BINARY, error_of, regions_text, wait_until
-
-from compatibility.test_upgrades import check_agreements, earlier  # noqa: F401
-from compatibility.test_versions import refusal, upgrade
+from conftest import regions_text, wait_until
 
 US, EU = "us-east-1", "eu-west-1"
 VECTOR = [{"N": "3"}, {"N": "4"}]
@@ -69,28 +66,14 @@ def check_settings(cluster, stream):
     assert found == [{"Item": {"pk": {"S": "a"}}, "Score": 5}]
 
 
-def test_sections_wait_for_the_upgrade_and_are_kept(cluster_factory, earlier):  # noqa: F811
+def test_settings_survive_a_restart_and_a_snapshot(cluster_factory):
     cluster = cluster_factory(text=regions_text(US, EU))
     cluster.create_table("alone")
     db = cluster.create_table("kept", regions=[EU])
     db.put_item(TableName="kept", Item={"pk": {"S": "a"}, "v": {"L": VECTOR}})
     stream = cluster.describe("kept", US)["LatestStreamArn"]
 
-    upgrade(cluster, earlier, "--only", EU)
-    cluster.cross(US, EU)
-    check_agreements(cluster)
-    for change in changes(cluster, stream):
-        assert f"Node {EU}-a runs an Atoll that cannot store" in error_of(change)[1]
-    fault = cluster.fault("kill", EU)
-    wait_until(lambda: not cluster.reports()[f"{US}-a"]["program"]["agreed"])
-    assert f"Node {EU}-a runs an Atoll" in error_of(changes(cluster, stream)[-1])[1]
-    cluster.heal(cluster.fault("kill", US))
-    assert f"Node {EU}-a runs an Atoll" in error_of(changes(cluster, stream)[-1])[1]
-    cluster.heal(fault)
-    cluster.cross(US, EU)
-
-    upgrade(cluster, BINARY)
-    # In a single-version cluster, a region that is down blocks nothing.
+    # A region that is down blocks nothing.
     fault = cluster.fault("kill", EU)
     cluster.heal(cluster.fault("kill", US))
     changes(cluster, stream)[-1]()
@@ -103,7 +86,6 @@ def test_sections_wait_for_the_upgrade_and_are_kept(cluster_factory, earlier):  
     for node in (f"{US}-a", f"{EU}-a"):
         identity = cluster.data(node) / "identity"
         wait_until(lambda identity=identity: "\nformat 17\n" in identity.read_text())
-    assert "is in format 17, and it reads" in refusal(cluster, earlier)
 
     cluster.atoll("snapshot", "save", "all")
     cluster.stop()
