@@ -430,7 +430,11 @@ let controlPlane = folder(
                 "OperatingSystem", "Primitives", "Topology", "Tracing", "UserText",
             ]
         ),
-        module("Dashboard", ["ControlAPI", "HTTP", "JSON", "Primitives"], files: "Page"),
+        module(
+            "Dashboard",
+            ["Compression", "ControlAPI", "HTTP", "JSON", "Primitives"],
+            files: "Page"
+        ),
         module(
             "DemoCatalog",
             ["CommandKit", "EventLoop", "HTTPClient", "JSON", "Primitives", "YAML"]
