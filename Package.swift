@@ -548,8 +548,8 @@ let processes = folder(
         module(
             "Gateway",
             [
-                "Compression", "ControlAPI", "DNSFailover", "DataModel", "DynamoAPI",
-                "EmulatorRules", "Emulators", "EventLoop", "GlobalReplication", "HTTP",
+                "AWSProtocols", "Compression", "ControlAPI", "DNSFailover", "DataModel",
+                "DynamoAPI", "EmulatorRules", "Emulators", "EventLoop", "GlobalReplication", "HTTP",
                 "HTTPClient", "JSON", "OperatingSystem", "Primitives", "RequestFaults", "SigV4",
                 "TLS", "Tracing",
             ]

@@ -8,7 +8,8 @@ struct QueryXMLWriter {
     /// A document whose root has these members.
     init(_ root: String, _ content: JSONValue, _ model: ServiceWireSchema) {
         self.model = model
-        self.bytes += "<\(root) xmlns=\"\(model.xmlNamespace)\">".utf8
+        let attributes = model.xmlNamespace.isEmpty ? "" : " xmlns=\"\(model.xmlNamespace)\""
+        self.bytes += "<\(root)\(attributes)>".utf8
         self.appendElementContent(content, of: root)
         self.bytes += "</\(root)>\n".utf8
     }

@@ -60,6 +60,7 @@ public enum CommandCatalog {
         --repair: rebuild all nodes from what their disks hold, as after a power cut
         --snapshot SNAPSHOT: start from a snapshot's data and topology (a name or a file)
         --trust: with --snapshot: allow its triggers to run their commands
+        --keep-credentials: let triggers use your AWS credentials and reach AWS
         --cluster NAME: name of the cluster (default: the topology's)
         --record FOLDER: record client and replica operations for "atoll history check"
         (--history FILE): deprecated; use --record FOLDER

@@ -866,6 +866,9 @@ END
 BEGIN("python-hooks/any_runner.py")
 #embed "../../../scripts/python/pytest_atoll/sdk_hooks/any_runner.py"
 END
+BEGIN("python-hooks/aws_hosts.py")
+#embed "../../../scripts/python/pytest_atoll/sdk_hooks/aws_hosts.py"
+END
 BEGIN("python-hooks/call.py")
 #embed "../../../scripts/python/pytest_atoll/sdk_hooks/call.py"
 END

@@ -3,6 +3,8 @@ import JSON
 /// The credentials and CA certificate that a program started by Atoll needs to access a cluster.
 public struct ClusterClientCredentials {
     private let settings: SecuritySettings
+    /// The cluster's directory.
+    let directory: String
     /// The path of the CA certificate, if TLS is required.
     private var authority: String?
     private var keys = JSONValue.null
@@ -14,7 +16,7 @@ public struct ClusterClientCredentials {
 
     /// `read` gives the bytes of a file in the cluster's `directory`.
     public init(_ settings: SecuritySettings, directory: String, read: (String) -> [UInt8]?) {
-        self.settings = settings
+        (self.settings, self.directory) = (settings, directory)
         let authority = directory + "/tls/ca.pem"
         if settings.tls == .required, read(authority) != nil { self.authority = authority }
         guard settings.signatures == .checked, let bytes = read(directory + "/keys.json") else {
@@ -29,11 +31,20 @@ public struct ClusterClientCredentials {
 
     /// Whether the cluster requires a key and the environment has none of the cluster's keys.
     public func isKeyMissing(in environment: ClientEnvironment) -> Bool {
+        self.settings.signatures == .checked && !self.hasClusterKey(in: environment)
+    }
+
+    /// Whether the cluster requires a key and the environment has one that is, or was, its own.
+    func hasClusterKey(in environment: ClientEnvironment) -> Bool {
+        let id = environment["AWS_ACCESS_KEY_ID"] ?? ""
+        return self.settings.signatures == .checked
+            && (environment[Self.keyAtStartVariable] == id || self.isClusterKey(id))
+    }
+
+    func isClusterKey(_ id: String) -> Bool {
         let users = (self.keys["users"]?.members ?? []).map(\.value)
         let holders = [self.keys["root"] ?? .null] + users + (self.keys["sessions"]?.array ?? [])
-        let id = environment["AWS_ACCESS_KEY_ID"] ?? ""
-        return self.settings.signatures == .checked && environment[Self.keyAtStartVariable] != id
-            && !holders.contains { $0["key"]?.string == id }
+        return holders.contains { $0["key"]?.string == id }
     }
 
     /// The key of a user or a session of this cluster that an environment names.

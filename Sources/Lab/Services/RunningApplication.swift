@@ -158,7 +158,7 @@ public import Topology
     /// `prepare` returns the command of a copy that has none in its settings.
     public func startCopies(
         in directory: String,
-        environment: ClientEnvironment,
+        environment: (ServiceSettings) -> ClientEnvironment,
         prepare: (ServiceCopyOutcome, ClientEnvironment) async throws(ClusterError) -> String?,
         isInterrupted: () -> Bool
     ) async throws(ClusterError) {
@@ -174,7 +174,8 @@ public import Topology
             let (name, settings) = (copy.outcome.name, copy.settings)
             let folder = try settings.resolveDirectory(in: directory)
             let endpoint = try await self.openEndpoint(for: settings.name, in: copy.outcome.region)
-            let variables = try self.environment(of: copy, from: environment, endpoint: endpoint)
+            let base = environment(settings)
+            let variables = try self.environment(of: copy, from: base, endpoint: endpoint)
             let mustListen =
                 settings.name == self.routerSettings?.service || !settings.fixedPorts.isEmpty
                 || self.routerSettings?.pathServices.contains(settings.name) == true

@@ -4,14 +4,6 @@ import UserText
 
 /// Warnings about a program that may be calling AWS, or expecting another emulator.
 extension Console {
-    public func warnOfRealCredentials(from source: String) {
-        self.printError(
-            "warning: the program inherits AWS credentials from \(source), so an SDK that ignores "
-                + "AWS_ENDPOINT_URL_DYNAMODB would reach real AWS",
-            hint: "Add --isolate to give it dummy credentials."
-        )
-    }
-
     public func warnOfEmulatorDifferences(from emulator: ThirdPartyEmulator) {
         self.printError(
             "note: tests that rely on these details of \(emulator.title) fail even with --like",

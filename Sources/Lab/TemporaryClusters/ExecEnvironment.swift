@@ -8,7 +8,7 @@ struct ExecEnvironment {
     let topology: Topology
     let state: ClusterState
     let keepsCredentials: Bool
-    /// Whether the caller is `with-atoll`, which leaves DAX and the default profile's region alone.
+    /// Whether the caller is `with-atoll`, which leaves the profile's region alone.
     let isWrapped: Bool
 
     private let inherited = ClientEnvironment.current
@@ -21,41 +21,20 @@ struct ExecEnvironment {
             read: readFileBytes
         )
         let region = self.topology.region(self.topology.defaultRegion).name
-        var result = self.inherited.settingEndpoint(
-            access.endpointURL(port: self.state.gatewayPort),
-            region: self.isWrapped ? self.state.regions[0].name : region
+        var result = access.makeEnvironment(
+            from: self.inherited,
+            address: access.endpointURL(port: self.state.gatewayPort),
+            region: self.isWrapped ? self.state.regions[0].name : region,
+            keepsCredentials: self.keepsCredentials
         )
-        if !self.keepsCredentials {
-            result = access.addingCredentials(
-                to: result.withDummyKey.withoutCredentialProviders(in: root)
-            )
-        } else if self.inherited.realCredentialSource != nil {
-            result = self.restoringInheritedVariables(
-                ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"],
-                in: result
-            )
-        }
-        if self.isWrapped {
-            result = self.restoringInheritedVariables(["AWS_ENDPOINT_URL_DAX"], in: result)
-            if result.defaultProfileSettings.contains("region") {
-                result = self.restoringInheritedVariables(
-                    ["AWS_REGION", "AWS_DEFAULT_REGION"],
-                    in: result
-                )
+        if self.isWrapped, self.inherited.profileRegion != nil {
+            for name in ["AWS_REGION", "AWS_DEFAULT_REGION"] where self.inherited[name] == nil {
+                result = result.removingVariable(name)
             }
         }
         return result.addingLoopbackToNoProxy.settingVariables([
             "ATOLL_DIR": root, "PATH": "\(root)/bin:\(self.inherited.searchPath)",
         ])
-    }
-
-    private func restoringInheritedVariables(_ names: [String], in other: ClientEnvironment)
-        -> ClientEnvironment
-    {
-        names.reduce(other) { result, name in
-            self.inherited[name].map { result.settingVariables([name: $0]) }
-                ?? result.removingVariable(name)
-        }
     }
 }
 

@@ -1,10 +1,12 @@
 public import CommandKit
-import Topology
+public import EventLoop
+import OperatingSystem
+public import Topology
 import UserText
 
 /// Code that is loaded into the user's tests, to redirect their requests and to run them singly.
 ///
-/// Its files are in `Sources/Lab/Explore/Adapters`. Python has the pytest plugin instead.
+/// Its files are in `Sources/Lab/Explore/Adapters`. Python has ``PythonHooks`` instead.
 public enum LanguageAdapter: String, CaseIterable, Sendable {
     case node, go, java, ruby
 
@@ -38,7 +40,7 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
     public static func select(named name: String?, for command: [String]) throws(UsageError)
         -> LanguageAdapter?
     {
-        guard let name else { return self.detect(for: command) }
+        guard let name else { return self.detect(for: command, in: ".") }
         guard name == "none" || Self(rawValue: name) != nil else {
             throw UsageError(
                 "--adapter \(TextEscaper.escapeForTerminal(name)) is not valid",
@@ -49,10 +51,10 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
     }
 
     /// Detects the adapter from the program, a launcher's arguments, or else the project's files.
-    private static func detect(for command: [String]) -> LanguageAdapter? {
+    public static func detect(for command: [String], in directory: String) -> LanguageAdapter? {
         guard let program = command.first else { return nil }
         guard self.launchers.contains(self.basename(program)) || program.hasSuffix(".sh") else {
-            return self.detect(byName: program) ?? self.detect(byFile: program)
+            return self.detect(byName: program) ?? self.detect(byFile: program, in: directory)
         }
         let arguments = command.flatMap { $0.split { " ;&|()\n".contains($0) } }.filter {
             !$0.contains("=")
@@ -63,8 +65,10 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
             if let adapter = self.detect(byName: word) { return adapter }
         }
         // Projects in other languages often have a package.json for their tools.
-        return arguments.compactMap(self.detect(byFile:)).last
-            ?? self.allCases.last { $0.projectFiles.contains(where: Files.exists) }
+        return arguments.compactMap { self.detect(byFile: $0, in: directory) }.last
+            ?? self.allCases.last { adapter in
+                adapter.projectFiles.contains { Files.exists("\(directory)/\($0)") }
+            }
     }
 
     private static func detect(byName program: String) -> LanguageAdapter? {
@@ -72,11 +76,10 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
     }
 
     /// Detects the adapter from a program's link target, its interpreter or its folder.
-    private static func detect(byFile program: String) -> LanguageAdapter? {
+    private static func detect(byFile program: String, in directory: String) -> LanguageAdapter? {
         let searchPath = ClientEnvironment.current.searchPath
-        guard let path = Files.findProgram(program, searchPath: searchPath, directory: ".") else {
-            return nil
-        }
+        guard let path = Files.findProgram(program, searchPath: searchPath, directory: directory)
+        else { return nil }
         let names = [Files.resolvingSymlinks(path)] + Files.interpreterWords(of: path)
         // pnpm installs shell scripts instead of links.
         let isOfPackage = Files.parentDirectory(of: path).hasSuffix("/node_modules/.bin")
@@ -90,7 +93,16 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
 
 /// An adapter's files in the folder of a temporary cluster.
 public struct InstalledLanguageAdapter: Sendable {
+    /// Limits an adapter to the default ports of DynamoDB Local and LocalStack on this machine.
+    ///
+    /// Any other local port may be the user's own proxy, mock or second cluster.
+    public static var emulatorPortsOnly: KeyValuePairs<String, String> {
+        ["ATOLL_LOCAL_PORTS": "8000,4566"]
+    }
+
     private static let noticeBytesMax = 4_096
+    /// The variables that a shell sets for itself.
+    private static let shellVariables: Set<Substring> = ["_", "PWD", "OLDPWD", "SHLVL"]
 
     private let folder: String
     private var workFolder: String { self.folder + "-work" }
@@ -123,6 +135,49 @@ public struct InstalledLanguageAdapter: Sendable {
             "ATOLL_ADAPTER_WORK": self.workFolder,
             "ATOLL_OWN_PORTS": ownPorts.map(String.init).joined(separator: ","),
         ]
+    }
+
+    /// Runs the ``launcher`` once, and returns the variables that load the adapter without it.
+    @MainLoop public func readVariables(
+        from base: ClientEnvironment,
+        ownPorts: [UInt16],
+        on loop: EventLoop
+    ) async throws(ClusterError) -> [String: String] {
+        let path = self.workFolder + "/environment"
+        // The output has all of the user's variables, so only this process may read it.
+        let output = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        guard output >= 0 else { throw ClusterError(FileError("write", path)) }
+        defer {
+            close(output)
+            unlink(path)
+        }
+        let environment = base.settingVariables(self.environmentVariables(ownPorts: ownPorts))
+            .settingVariables(Self.emulatorPortsOnly)
+        var command = ChildProcess.Command(
+            self.launcher[0],
+            Array(self.launcher.dropFirst()) + ["/usr/bin/env", "-0"],
+            environment: environment.lines,
+            output: output
+        )
+        command.errors = STDERR_FILENO
+        let hasSucceeded: Bool = await withCheckedContinuation { continuation in
+            let child = try? loop.spawn(command) { status, signal in
+                continuation.resume(returning: status == 0 && signal == 0)
+            }
+            if child == nil { continuation.resume(returning: false) }
+        }
+        guard hasSucceeded, let bytes = readFileBytes(path) else {
+            throw ClusterError("cannot prepare the SDK adapter in \(self.folder)", hint: "")
+        }
+        var variables: [String: String] = [:]
+        for entry in bytes.split(separator: 0) {
+            let line = String(decoding: entry, as: UTF8.self)
+            let name = line.prefix { $0 != "=" }
+            let value = String(line.dropFirst(name.count + 1))
+            guard base[String(name)] != value, !Self.shellVariables.contains(name) else { continue }
+            variables[String(name)] = value
+        }
+        return variables
     }
 
     /// Why the adapter could not attach.

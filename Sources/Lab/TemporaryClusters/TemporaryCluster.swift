@@ -12,7 +12,7 @@ public import Topology
     public let root: String
     private let topology: Topology
     private let emulator: ThirdPartyEmulator?
-    private let pythonHooks: PythonMotoHooks?
+    private let pythonHooks: PythonHooks
 
     /// Starts a cluster in immediate mode that records no history.
     public init(yaml: String, name: String, like emulator: ThirdPartyEmulator?, on loop: EventLoop)
@@ -45,6 +45,7 @@ public import Topology
         isRecorded: Bool,
         like emulator: ThirdPartyEmulator?,
         extraPort: UInt16? = nil,
+        keepsCredentials: Bool = false,
         on loop: EventLoop
     )
         async throws(ClusterError)
@@ -62,8 +63,9 @@ public import Topology
         )
         if let emulator { launch.options += ["--like", emulator.rawValue] }
         if let extraPort { launch.options += ["--extra-port", "\(extraPort)"] }
+        if keepsCredentials { launch.options.append("--keep-credentials") }
         (self.topology, self.root, self.emulator) = (topology, root, emulator)
-        self.pythonHooks = emulator == .moto ? try PythonMotoHooks(installingIn: root) : nil
+        self.pythonHooks = try PythonHooks(installingIn: root)
         do throws(ClusterError) {
             self.cluster = try await TestClusterHandle.start(topology, options: launch, on: loop)
         } catch {
@@ -97,15 +99,19 @@ public import Topology
         .settingVariables(self.emulator.map { ["ATOLL_LIKE": $0.rawValue] } ?? [:])
     }
 
-    /// Adds the variables with which Python follows moto's mocks, if the cluster replaces moto.
+    /// Adds the variables that load Python's hooks, if the command needs them.
     public func addingPythonHooks(to environment: ClientEnvironment, for command: [String])
         -> ClientEnvironment
     {
-        self.pythonHooks?.addVariables(to: environment, for: command) ?? environment
+        if self.emulator == .moto {
+            return self.pythonHooks.addMotoVariables(to: environment, for: command)
+        }
+        let isConfined = environment[ClientEnvironment.confinedVariable] != nil
+        return isConfined ? self.pythonHooks.addSearchPath(to: environment) : environment
     }
 
     /// Whether the cluster replaces moto and no Python process has loaded the hooks.
-    public var hasUnusedPythonHooks: Bool { self.pythonHooks?.wasLoaded == false }
+    public var hasUnusedPythonHooks: Bool { self.emulator == .moto && !self.pythonHooks.wasLoaded }
 
     /// The ports at which the cluster serves DynamoDB.
     public var ports: [UInt16] {

@@ -33,6 +33,7 @@ extension ClientConnection {
             }
             return self.gateway.serveControlRequest(self)
         }
+        if self.rejectIfUnprovided() { return }
         if self.gateway.cors != nil || self.gateway.emulation != nil, let request = self.request {
             if self.respondAsDynamoDBLocal(to: request) { return }
             if let emulation = self.gateway.emulation, self.interceptRequest(for: emulation) {

@@ -9,7 +9,7 @@ import RequestFaults
 /// history and traffic metrics. DynamoDB's backup operations use this relay too, but bypass none of
 /// those.
 final class ServiceRelay {
-    private static let signingNames = [
+    static let signingNames = [
         "monitoring", "application-autoscaling", "fis", "dax", "kms", "route53-recovery-cluster",
     ]
     /// The prefixes of `X-Amz-Target` or the path that identify an unsigned request's service.
@@ -58,15 +58,20 @@ final class ServiceRelay {
                 && bytes[request.operation].elementsEqual(passed)
             return isPassed ? "application-autoscaling" : nil
         }
-        guard request.credentialRegion.isEmpty else {
-            // The service follows the region in the scope, after a slash (`%2F` in a query string).
-            let rest = bytes[request.credentialRegion.upperBound..<request.head.upperBound]
-            let name = rest.dropFirst(rest.first == UInt8(ascii: "%") ? 3 : 1)
-                .prefix { $0 != UInt8(ascii: "/") && $0 != UInt8(ascii: "%") }
+        if let name = self.signingName(of: request, bytes: bytes) {
             return self.signingNames.first { name.elementsEqual($0.utf8) }
         }
         let targetOrPath = bytes[request.operation.isEmpty ? request.path : request.operation]
         return self.prefixes.first { targetOrPath.starts(with: $0.0.utf8) }?.1
+    }
+
+    /// The service that a request is signed for; nil if it is unsigned.
+    static func signingName(of request: HTTPRequest, bytes: [UInt8]) -> ArraySlice<UInt8>? {
+        guard !request.credentialRegion.isEmpty else { return nil }
+        // The service follows the region in the scope, after a slash (`%2F` in a query string).
+        let rest = bytes[request.credentialRegion.upperBound..<request.head.upperBound]
+        return rest.dropFirst(rest.first == UInt8(ascii: "%") ? 3 : 1)
+            .prefix { $0 != UInt8(ascii: "/") && $0 != UInt8(ascii: "%") }
     }
 
     /// Applies the control routes' check, because the supervisor sees only the gateway's user.

@@ -19,15 +19,16 @@ extension NodeHost {
             read: readFileBytes
         )
         // Each function's definition supplies its own PATH.
-        return access.addingCredentials(to: .current).removingVariable("PATH")
-            .settingVariables([
-                "AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name,
-                "AWS_SDK_UA_APP_ID": GatewayAPI.Caller.triggerAppID,
-            ])
-            .settingEndpoint(
-                access.endpointURL(port: self.applyPortOffset(to: region.port)),
-                region: region.name
-            ).lines
+        let inherited = ClientEnvironment.current.removingVariable("PATH").settingVariables([
+            "AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name,
+            "AWS_SDK_UA_APP_ID": GatewayAPI.Caller.triggerAppID,
+        ])
+        return access.makeEnvironment(
+            from: inherited,
+            address: access.endpointURL(port: self.applyPortOffset(to: region.port)),
+            region: region.name,
+            keepsCredentials: inherited[ClientEnvironment.triggersKeepCredentialsVariable] == "1"
+        ).lines
     }
 
     func reportTriggers(_: NoParameters) -> NodeAPI.TriggerList {

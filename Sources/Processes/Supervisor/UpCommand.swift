@@ -97,6 +97,9 @@ public struct UpCommand {
         if self.command.hasOption("--detach") {
             return try DetachedLauncher.launch(options: options, console: self.console)
         }
+        // Only the option counts, not a value that this process has inherited.
+        let keepsCredentials = self.command.hasOption("--keep-credentials")
+        setenv(ClientEnvironment.triggersKeepCredentialsVariable, keepsCredentials ? "1" : "0", 1)
         return try self.runSupervisor(
             topology: topology,
             ports: ports,

@@ -22,7 +22,7 @@ EXPERIMENTS = [path for path in sorted((ROOT / "scripts" / "experiments").glob("
 SHOP = """
 import boto3, os, sys, time
 from botocore.config import Config
-assert "AWS_ENDPOINT_URL" not in os.environ
+assert os.environ["AWS_ENDPOINT_URL"] == os.environ["AWS_ENDPOINT_URL_DYNAMODB"]
 for service in ("CLOUDWATCH", "APPLICATION_AUTO_SCALING", "FIS"):
     assert os.environ[f"AWS_ENDPOINT_URL_{service}"] == os.environ["AWS_ENDPOINT_URL_DYNAMODB"]
 config = Config(connect_timeout=0.5, read_timeout=0.5, retries={"total_max_attempts": 1})

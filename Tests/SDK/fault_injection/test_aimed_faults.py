@@ -294,7 +294,7 @@ def test_the_plugin_checks_hits_and_steps_changes(tmp_path):
     variables = {"ATOLL_BINARY": str(BINARY), "PYTHONPATH": str(ROOT / "scripts/python")}
     done = subprocess.run(
         [sys.executable, "-Bm", "pytest", "-pno:cacheprovider", "-ppytest_atoll.plugin", "-q"]
-        + ["--atoll-isolate", "--atoll-topology", "small.yaml"],
+        + ["--atoll-topology", "small.yaml"],
         cwd=tmp_path,
         env=os.environ | variables | {"COLUMNS": "300"},
         capture_output=True,

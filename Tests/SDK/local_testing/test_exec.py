@@ -25,7 +25,7 @@ table = session.client("dynamodb").create_table(
 key = session.get_credentials()
 print(key.access_key, key.token, len(session.available_profiles), table["TableStatus"])
 """
-ISOLATED = "local None 0 ACTIVE"
+ISOLATED = "local None 1 ACTIVE"
 NO_REQUEST = "no request reached a region"
 
 
@@ -92,24 +92,23 @@ def test_a_local_file_overrides_a_built_in_topology(run, tmp_path):
 
 
 @pytest.mark.parametrize(
-    "line, variables, expected, warns",
+    "line, variables, expected",
     [
-        ("exec one.yaml", REAL_KEY | {"AWS_PROFILE": "default"}, ISOLATED, False),
-        ("exec one.yaml --keep-credentials --no-immediate", {}, "AKIAFILE None 1 CREATING", False),
-        ("with-atoll one.yaml", {}, "AKIAFILE None 1 CREATING", True),
-        ("with-atoll --isolate one.yaml --immediate", REAL_KEY, ISOLATED, False),
-        ("run plan.yaml", REAL_KEY, "AKIAIOSFODNN7EXAMPLE token 1 CREATING", True),
-        ("run plan.yaml --isolate --immediate", REAL_KEY, ISOLATED, False),
+        ("exec one.yaml", REAL_KEY | {"AWS_PROFILE": "default"}, ISOLATED),
+        ("exec one.yaml --keep-credentials --no-immediate", {}, "AKIAFILE None 1 CREATING"),
+        ("with-atoll --keep-credentials one.yaml", {}, "AKIAFILE None 1 CREATING"),
+        ("with-atoll one.yaml --immediate", REAL_KEY, ISOLATED),
+        ("run plan.yaml --keep-credentials", REAL_KEY, "AKIAIOSFODNN7EXAMPLE token 1 CREATING"),
+        ("run plan.yaml --immediate", REAL_KEY, ISOLATED),
     ],
 )
-def test_credentials_and_mode_of_each_entry_point(run, line, variables, expected, warns):
+def test_credentials_and_mode_of_each_entry_point(run, line, variables, expected):
     entry, *options = line.split()
     words = [WITH_ATOLL] if entry == "with-atoll" else [BINARY, entry]
     # The experiment is inconclusive, because the client touches no item.
     status = 2 if entry == "run" else 0
     done = run(*words, *options, "--", sys.executable, "-c", CLIENT, status=status, **variables)
     assert expected in done.stdout.splitlines(), done.stdout + done.stderr
-    assert ("Add --isolate" in done.stderr) == warns
     assert NO_REQUEST not in done.stderr
 
 

@@ -8,7 +8,6 @@ import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
 NO_REQUESTS = "the tests sent no request to the cluster"
-REAL_CREDENTIALS = "the tests can use the AWS credentials from"
 REAL_KEY = {"AWS_ACCESS_KEY_ID": "AKIAEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret"}
 
 CONFTEST = """
@@ -223,8 +222,7 @@ def test_expiry(atoll):
     [
         ("--atoll", "local", [NO_REQUESTS]),
         ("--atoll --keep-credentials", "AKIAEXAMPLE", [NO_REQUESTS]),
-        ("--isolate", "local", []),
-        ("-p xdist -n1", "AKIAEXAMPLE", [REAL_CREDENTIALS]),
+        ("-p xdist -n1", "AKIAEXAMPLE", []),
     ],
 )
 def test_credentials_and_warnings(run, tmp_path, options, key, warnings):
@@ -233,7 +231,7 @@ def test_credentials_and_warnings(run, tmp_path, options, key, warnings):
     (tmp_path / ".aws" / "credentials").write_text(f"[work]\n{settings}")
     (tmp_path / ".aws" / "config").write_text("[profile work]\nregion = eu-north-1\n")
     output = run(CREDENTIALS, f"{options} --atoll-topology=local", EXPECTED_KEY=key, **REAL_KEY)
-    assert [text for text in (NO_REQUESTS, REAL_CREDENTIALS) if text in output] == warnings
+    assert [text for text in [NO_REQUESTS] if text in output] == warnings
 
 
 def test_requests_of_other_clients_count(run):

@@ -30,6 +30,7 @@ class Cluster:
                  while_starting=lambda: None):
         self.while_starting = while_starting
         self.options = ["--immediate", *options] if immediate else [*options]
+        self.keeps_credentials = "--keep-credentials" in options
         self.directory = pathlib.Path(directory)
         self.program = self._find_program()
         self.settings = {**os.environ, "ATOLL_DIR": str(self.directory), "NO_COLOR": "1"}
@@ -77,7 +78,8 @@ class Cluster:
             self.process = subprocess.Popen(
                 [self.program, "up", topology, "--cluster", "tests", "--fresh",
                  *record, "--die-with-parent", "--port-offset", str(offset), *self.options],
-                env=self.settings, stdin=subprocess.PIPE, stdout=log, stderr=subprocess.STDOUT,
+                env={**self.settings, "ATOLL_SCRATCH": str(self.directory)},
+                stdin=subprocess.PIPE, stdout=log, stderr=subprocess.STDOUT,
                 # Ctrl-C is for the tests, which may want to tidy up.
                 start_new_session=True)
 
@@ -156,4 +158,5 @@ class Cluster:
     def environment(self, region=None):
         """The variables with which any AWS program finds this cluster, and that region in it."""
         chosen = dict.fromkeys(environment.REGION, region) if region else {}
-        return {**self.variables, "ATOLL_DIR": str(self.directory), **chosen}
+        key = {} if self.keeps_credentials else environment.DUMMY_KEY
+        return {**self.variables, **key, "ATOLL_DIR": str(self.directory), **chosen}

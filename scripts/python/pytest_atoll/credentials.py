@@ -1,4 +1,4 @@
-"""Detects real AWS credentials, and hides them from tests."""
+"""Hides the user's AWS credentials from tests, as Atoll does for the commands that it starts."""
 
 from __future__ import annotations
 
@@ -6,31 +6,37 @@ import configparser
 import os
 import pathlib
 
-import pytest
-
-from .environment import CREDENTIALS, FILES, KEYS
+from .environment import DUMMY_KEY, FILES
 from .program import AtollError
 
 CONFIG_NAME = "aws-config"
-DUMMY = {"aws_access_key_id": "local", "aws_secret_access_key": "local"}
-# The prefixes of long-term and temporary access key IDs.
-REAL_PREFIXES = ("AKIA", "ASIA")
-HIDDEN_VARIABLES = CREDENTIALS | {
+# The other sources of credentials, and the setting that makes SDKs ignore the endpoint variables.
+HIDDEN_PREFIXES = (
+    "AWS_PROFILE",
     "AWS_DEFAULT_PROFILE",
     "AWS_SESSION_TOKEN",
     "AWS_SECURITY_TOKEN",
-    "AWS_CREDENTIAL_EXPIRATION",
-    "AWS_ROLE_ARN",
+    "AWS_WEB_IDENTITY_TOKEN_FILE",
+    "AWS_ROLE_",
+    "AWS_CONTAINER_",
+    "AWS_EC2_METADATA_",
+    "AWS_BEARER_TOKEN_",
+    "AWS_CREDENTIAL_",
     "AWS_ACCESS_KEY",
     "AWS_SECRET_KEY",
+    "AMAZON_ACCESS_KEY_ID",
+    "AMAZON_SECRET_ACCESS_KEY",
+    "AMAZON_SESSION_TOKEN",
     "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
-}
+)
 # The settings of a profile that isolation keeps. None of them can supply credentials.
-KEPT_SETTINGS = ("region", "endpoint_url", "output", "retry_mode", "max_attempts", "s3")
+KEPT_SETTINGS = ("region", "endpoint_url", "services", "output", "retry_mode", "max_attempts", "s3")
+# The start of the name of a section with the endpoints of single services.
+SERVICES_PREFIX = "services "
 
 
 def profiles() -> dict[str, dict[str, str]]:
-    """Returns the settings of each profile in the user's credentials and config files."""
+    """Returns the settings of each profile and `services` section in the user's AWS files."""
     found: dict[str, dict[str, str]] = {"default": {}}
     for variable, default in FILES.items():
         path = os.path.expanduser(os.environ.get(variable, default))
@@ -43,24 +49,13 @@ def profiles() -> dict[str, dict[str, str]]:
                 f"{path} is not a valid AWS settings file. Fix it, or set {variable}=/dev/null."
             ) from None
         for section in file.sections():
-            if not section.startswith(("sso-session ", "services ")):
+            if not section.startswith("sso-session "):
                 found.setdefault(section.removeprefix("profile "), {}).update(file[section])
     return found
 
 
-def real_source() -> str | None:
-    """Names the place where an SDK would find real credentials, if there is one."""
-    key = os.environ.get("AWS_ACCESS_KEY_ID", "")
-    if key.startswith(REAL_PREFIXES):
-        return "AWS_ACCESS_KEY_ID"
-    for name in sorted(CREDENTIALS - {"AWS_ACCESS_KEY_ID"}):
-        if os.environ.get(name):
-            return name
-    return "the default profile" if not key and KEYS & profiles()["default"].keys() else None
-
-
-def isolate(patch: pytest.MonkeyPatch, directory: pathlib.Path) -> None:
-    """Replaces all credentials with dummy ones until `patch` is undone.
+def dummy_variables(directory: pathlib.Path) -> dict[str, str | None]:
+    """Returns the changes to the environment that leave only dummy credentials; None removes.
 
     Profiles keep their names and regions, so code that names a profile still runs.
     """
@@ -69,20 +64,26 @@ def isolate(patch: pytest.MonkeyPatch, directory: pathlib.Path) -> None:
     found["default"] = found.get(selected, {})
     config = configparser.RawConfigParser()
     for name, settings in found.items():
+        if name.startswith(SERVICES_PREFIX):
+            config[name] = settings
+            continue
         kept = {key: settings[key] for key in KEPT_SETTINGS if key in settings}
         section = name if name == "default" else f"profile {name}"
-        config[section] = {**kept, **DUMMY}
+        config[section] = {**kept, **DUMMY_KEY}
     path = directory / CONFIG_NAME
     with path.open("w") as file:
         config.write(file)
 
-    for name in HIDDEN_VARIABLES:
-        patch.delenv(name, raising=False)
-    for name, value in DUMMY.items():
-        patch.setenv(name.upper(), value)
-    patch.setenv("AWS_CONFIG_FILE", str(path))
-    patch.setenv("AWS_SHARED_CREDENTIALS_FILE", os.devnull)
-    patch.setenv("AWS_EC2_METADATA_DISABLED", "true")
+    hidden = [name for name in os.environ if name.startswith(HIDDEN_PREFIXES)]
+    return {
+        **dict.fromkeys(hidden),
+        **DUMMY_KEY,
+        "AWS_CONFIG_FILE": str(path),
+        "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
+        "AWS_CREDENTIAL_PROFILES_FILE": os.devnull,
+        "BOTO_CONFIG": os.devnull,
+        "AWS_EC2_METADATA_DISABLED": "true",
+    }
 
 
 def set_default_region(directory: pathlib.Path, region: str) -> None:
@@ -90,7 +91,8 @@ def set_default_region(directory: pathlib.Path, region: str) -> None:
     config = configparser.RawConfigParser()
     config.read(directory / CONFIG_NAME)
     for section in config.sections():
-        # boto3 does not read AWS_REGION.
-        config[section].setdefault("region", os.environ.get("AWS_REGION") or region)
+        if not section.startswith(SERVICES_PREFIX):
+            # boto3 does not read AWS_REGION.
+            config[section].setdefault("region", os.environ.get("AWS_REGION") or region)
     with (directory / CONFIG_NAME).open("w") as file:
         config.write(file)

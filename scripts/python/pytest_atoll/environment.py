@@ -4,13 +4,7 @@ import os
 import pathlib
 import urllib.request
 
-# Where SDKs find credentials, and which keys of a profile stand for them.
-CREDENTIALS = {
-    "AWS_ACCESS_KEY_ID", "AWS_PROFILE", "AWS_WEB_IDENTITY_TOKEN_FILE",
-    "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"}
-KEYS = {
-    "aws_access_key_id", "credential_process", "role_arn", "sso_session", "sso_start_url",
-    "login_session"}
+DUMMY_KEY = {"AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local"}
 FILES = {
     "AWS_SHARED_CREDENTIALS_FILE": "~/.aws/credentials", "AWS_CONFIG_FILE": "~/.aws/config"}
 SERVICES = (
@@ -20,14 +14,12 @@ REGION = ("AWS_REGION", "AWS_DEFAULT_REGION")
 
 
 def variables(endpoint, region):
-    """Only what Atoll has is redirected: AWS_ENDPOINT_URL would catch S3 and SQS as well.
+    """Only what Atoll has is redirected: AWS_ENDPOINT_URL would take S3 and SQS from moto.
 
-    Without credentials and a region no SDK begins: there are some where none are set.
+    Without a region no SDK begins: there is one where none is set.
     """
     found = {f"AWS_ENDPOINT_URL_{service}": endpoint for service in SERVICES}
     profile = default_profile()
-    if not (CREDENTIALS & os.environ.keys() or KEYS & profile):
-        found |= {"AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local"}
     chosen = next(filter(None, map(os.environ.get, REGION)), None)
     if "region" not in profile:
         found |= {name: chosen or region for name in REGION if not os.environ.get(name)}

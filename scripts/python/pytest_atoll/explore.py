@@ -15,7 +15,7 @@ from . import like, program, sdk_models, thread_pools
 from .call_sites import CallSites
 from .client_hooks import ClientHooks
 from .redirect import Redirect
-from .sdk_hooks import moto_settings
+from .sdk_hooks import aws_hosts, moto_settings
 from .sdk_hooks.moto_resets import DeferredReset
 from .suite import OTHER_ENDPOINTS
 from .worker import Worker
@@ -64,6 +64,9 @@ def install(config: pytest.Config, arguments: list[str], kept_urls: list[str]) -
     patch.setenv(VARIABLE, endpoint)
     for name in OTHER_ENDPOINTS:
         patch.delenv(name, raising=False)
+    if os.environ.get(aws_hosts.FALLBACK) == endpoint:
+        patch.delenv(aws_hosts.FALLBACK)
+    aws_hosts.redirect(patch.setattr, lambda: endpoint)
     hooks = ClientHooks(CallSites(config.rootpath, config.invocation_params.dir), patch)
     Redirect(endpoint, set, kept_urls, hooks.attach).install(patch)
     if os.environ.get(like.VARIABLE) == like.MOTO:

@@ -28,13 +28,6 @@ class Notices:
         # For each process that ran tests under --atoll, whether its cluster received a request.
         self.usage: list[bool] = []
 
-    def warn_of_credentials(self, source: str) -> None:
-        self.warnings.append(
-            f"the tests can use the AWS credentials from {source}.\n"
-            "  A client that was created at import, or that ignores AWS_ENDPOINT_URL_DYNAMODB,\n"
-            "  calls real AWS. Pass --atoll-isolate to replace them with dummy credentials."
-        )
-
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
         if hasattr(session.config, "workeroutput"):

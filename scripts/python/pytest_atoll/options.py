@@ -13,12 +13,11 @@ FLAGS = {
     "--atoll": "send all DynamoDB requests of the suite to a temporary cluster",
     "--atoll-explore": "find bugs by rerunning each test with one fault at a time (atoll explore)",
     "--atoll-no-immediate": "with --atoll: keep transient table statuses and stale reads",
-    "--atoll-keep-credentials": "with --atoll: do not replace AWS credentials with dummy ones",
+    "--atoll-keep-credentials": "let the tests use your AWS credentials and reach AWS",
     "--atoll-keep-tables": "with --atoll: do not delete the tables that a test created",
     "--atoll-immediate": "without --atoll: run the fixtures' cluster in immediate mode",
-    "--atoll-isolate": "without --atoll: replace AWS credentials with dummy ones",
 }
-ALIASES = {"--keep-credentials": "atoll_keep_credentials", "--isolate": "atoll_isolate"}
+ALIASES = {"--keep-credentials": "atoll_keep_credentials"}
 
 
 def add(parser: pytest.Parser) -> None:
@@ -79,6 +78,5 @@ def unclaimed_aliases(parser: pytest.Parser, arguments: list[str]) -> dict[str, 
 
 
 def check(options: argparse.Namespace) -> None:
-    for pair in (("immediate", "no-immediate"), ("isolate", "keep-credentials")):
-        if all(getattr(options, f"atoll_{name.replace('-', '_')}") for name in pair):
-            raise pytest.UsageError(f"--atoll-{pair[0]} contradicts --atoll-{pair[1]}; remove one")
+    if options.atoll_immediate and options.atoll_no_immediate:
+        raise pytest.UsageError("--atoll-immediate contradicts --atoll-no-immediate; remove one")

@@ -12,6 +12,8 @@ import pytest
 from . import credentials, explore, like, options, redirect
 from .atoll import Atoll
 from .attached import AttachedAtoll
+from .confinement import Confinement
+from .environment import DUMMY_KEY
 from .moto_regions import FIXTURE_REGIONS, MotoRegions
 from .notices import OWN_CLUSTER, Notices
 from .program import AtollError
@@ -19,6 +21,7 @@ from .story import tell
 from .suite import OTHER_ENDPOINTS, Suite
 
 CLUSTER = pytest.StashKey()
+CONFINEMENT = pytest.StashKey()
 VARIABLES = pytest.StashKey()
 NOTICES = pytest.StashKey()
 SUITE = pytest.StashKey()
@@ -48,10 +51,13 @@ def pytest_add_aliases(parser, args):
 
 
 def prepare(config, chosen, args):
-    """Applies --atoll, --atoll-explore and --atoll-isolate, which last for the whole run."""
+    """Applies --atoll and --atoll-explore, which last for the whole run."""
     options.check(chosen)
     config.stash[NOTICES] = Notices()
     config.pluginmanager.register(config.stash[NOTICES], "atoll-notices")
+    confinement = config.stash[CONFINEMENT] = Confinement()
+    config.pluginmanager.register(confinement, "atoll-confinement")
+    config.add_cleanup(confinement.close)
     if explore.VARIABLE in os.environ:
         try:
             like.check_parent(chosen, "explore")
@@ -64,18 +70,14 @@ def prepare(config, chosen, args):
                 raise SystemExit(explore.start_command(chosen.atoll_like))
             except AtollError as error:
                 raise pytest.UsageError(str(error)) from None
-    if not (chosen.atoll or chosen.atoll_like or chosen.atoll_isolate):
+    if not (chosen.atoll or chosen.atoll_like):
         return
     directory = pathlib.Path(tempfile.mkdtemp(prefix="pytest-atoll-"))
     config.add_cleanup(lambda: shutil.rmtree(directory, ignore_errors=True))
-    patch = pytest.MonkeyPatch()
-    config.add_cleanup(patch.undo)
     try:
         if not chosen.atoll_keep_credentials:
-            # Before the cluster starts, because its trigger functions inherit the environment.
-            credentials.isolate(patch, directory)
-        if chosen.atoll or chosen.atoll_like:
-            start_suite(config, chosen, directory)
+            confinement.enter()
+        start_suite(config, chosen, directory)
     except AtollError as error:
         raise pytest.UsageError(str(error)) from None
 
@@ -91,18 +93,26 @@ def start_suite(config, chosen, directory):
         file = with_ttl_sweep(name, chosen.atoll_ttl_sweep, directory)
         with on_terminal(config):
             cluster = Atoll(
-                directory, file, not chosen.atoll_no_immediate, like.up_options(chosen),
-                redirect.import_botocore)
+                directory, file, not chosen.atoll_no_immediate,
+                [*like.up_options(chosen), *credential_options(chosen)], redirect.import_botocore)
         config.add_cleanup(cluster.stop)
     if name == default and not (running and os.environ.get(like.EXEC_VARIABLE)):
         cluster.region_limit = 3
         if name == MOTO_TOPOLOGY:
             cluster._listed_regions = FIXTURE_REGIONS
             config.pluginmanager.register(MotoRegions(cluster), "atoll-moto-regions")
+    confinement = config.stash[CONFINEMENT]
+    confinement.endpoint = cluster.endpoint
+    cluster.keeps_credentials = chosen.atoll_keep_credentials
     if not chosen.atoll_keep_credentials:
-        credentials.set_default_region(directory, cluster.regions[0])
+        credentials.set_default_region(confinement.directory, cluster.regions[0])
     config.stash[SUITE] = Suite(cluster, config.stash[NOTICES], chosen)
     config.stash[SUITE].install(config)
+
+
+def credential_options(chosen):
+    """The options of `atoll up` that decide on the credentials of its triggers."""
+    return ["--keep-credentials"] if chosen.atoll_keep_credentials else []
 
 
 def with_ttl_sweep(name, period, directory):
@@ -140,9 +150,12 @@ def pytest_collection_modifyitems(items):
 def atoll(request, tmp_path_factory):
     """A multi-region cluster shared by the whole test session."""
     config = request.config
+    # A test may ask for this fixture only while it runs.
+    confine(config)
     suite = config.stash.get(SUITE, None)
     cluster = suite.cluster if suite else start(config, tmp_path_factory.mktemp("atoll"))
     config.stash[CLUSTER] = cluster
+    config.stash[CONFINEMENT].endpoint = cluster.endpoint
     cluster.expect_tables([
         asked(item) for item in request.session.items if "atoll_table" in names(item)])
     begin(config, cluster)
@@ -156,10 +169,8 @@ def start(config, directory):
     """Starts the fixtures' cluster in a run without --atoll."""
     chosen = config.option
     with plainly(), on_terminal(config):
-        is_decided = chosen.atoll_isolate or chosen.atoll_keep_credentials
-        if not is_decided and (source := credentials.real_source()):
-            config.stash[NOTICES].warn_of_credentials(source)
-        return Atoll(directory, topology(config, chosen, "three-regions"), chosen.atoll_immediate)
+        name = topology(config, chosen, "three-regions")
+        return Atoll(directory, name, chosen.atoll_immediate, credential_options(chosen))
 
 
 @pytest.fixture(autouse=True)
@@ -226,7 +237,7 @@ def begin(config, cluster):
     """Programs find the cluster by their environment."""
     cluster.since = time.time()
     for name, value in cluster.environment().items():
-        if SUITE not in config.stash or name in OTHER_ENDPOINTS:
+        if name in OTHER_ENDPOINTS or SUITE not in config.stash and name not in DUMMY_KEY:
             config.stash[VARIABLES].setenv(name, value)
 
 
@@ -235,8 +246,25 @@ def pytest_runtest_protocol(item):
     """Tests that do not use the cluster keep their environment: they may have another DynamoDB."""
     if cluster := cluster_of(item):
         begin(item.config, cluster)
+    confinement = item.config.stash[CONFINEMENT]
+    depth = confinement.depth
     yield
     item.config.stash[VARIABLES].undo()
+    confinement.leave(to_depth=depth)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    """A test that uses the cluster does not reach AWS, and neither do its fixtures."""
+    if "atoll" in names(item):
+        confine(item.config)
+
+
+def confine(config):
+    """Lasts until the end of the running test."""
+    if not config.option.atoll_keep_credentials:
+        with plainly():
+            config.stash[CONFINEMENT].enter()
 
 
 @pytest.hookimpl(tryfirst=True)

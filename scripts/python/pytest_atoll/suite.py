@@ -18,7 +18,7 @@ from .cleanup import Cleanup
 from .hints import Hints
 from .notices import Notices
 from .redirect import Redirect
-from .sdk_hooks import moto_settings
+from .sdk_hooks import aws_hosts, moto_settings
 from .sdk_hooks.call import Call
 from .summary import Summary
 from .tables import DIRECT
@@ -77,7 +77,7 @@ class Suite:
 
     def remove_other_endpoints(self) -> None:
         """Leaves other services to their mocks, although `atoll exec` has redirected them."""
-        for name in OTHER_ENDPOINTS:
+        for name in {*OTHER_ENDPOINTS, aws_hosts.FALLBACK}:
             if os.environ.get(name) == os.environ.get("AWS_ENDPOINT_URL_DYNAMODB"):
                 self.patch.delenv(name, raising=False)
 

@@ -18,9 +18,9 @@ import Topology
         --like EMULATOR: run a suite that was written for moto or dynamodb-local
         --port PORT: also serve localhost:PORT (default with --like dynamodb-local: 8000)
         --no-immediate: do not turn on immediate mode: tables need waiters, reads can be stale
-        --keep-credentials: pass on your AWS credentials instead of dummy ones
+        --keep-credentials: let the command use your AWS credentials and reach AWS
         \(LanguageAdapter.option)
-        (--with-atoll): use the environment and warnings of the with-atoll script
+        (--with-atoll): use the environment of the with-atoll script
         $ atoll exec -- npm test # three regions
         $ atoll exec local -- go test ./... # one node that serves every region name
         $ atoll exec --like dynamodb-local -- npm test # a suite that expects port 8000
@@ -28,9 +28,6 @@ import Topology
 
     /// The exit status that shells use for a missing command.
     private nonisolated static let notFound: Int32 = 127
-
-    /// The default ports of DynamoDB Local and LocalStack.
-    private static let emulatorPorts = "8000,4566"
 
     private let command: ParsedCommand
     private let console: Console
@@ -104,11 +101,6 @@ import Topology
             keepsCredentials: keepsCredentials,
             isWrapped: isWrapped
         )
-        if isWrapped, keepsCredentials,
-            let source = variables.realCredentialSource
-        {
-            self.console.warnOfRealCredentials(from: source)
-        }
         if self.allowsPythonHooks {
             variables = temporary.addingPythonHooks(to: variables, for: self.command.program)
         }
@@ -121,9 +113,8 @@ import Topology
         let added =
             installed?.environmentVariables(ownPorts: temporary.ports + [port].compactMap { $0 })
             ?? [:]
-        // Any other local port may be the user's own proxy, mock or second cluster.
         let isLimited = installed != nil && !self.command.hasOption("--adapter")
-        let limit: KeyValuePairs = isLimited ? ["ATOLL_LOCAL_PORTS": Self.emulatorPorts] : [:]
+        let limit = isLimited ? InstalledLanguageAdapter.emulatorPortsOnly : [:]
         let status = await self.runProgram(
             (installed?.launcher ?? []) + self.command.program,
             with: variables.settingVariables(["ATOLL_EXEC": "1"]).settingVariables(added)
@@ -175,6 +166,7 @@ import Topology
                 isRecorded: emulator != .moto,
                 like: emulator,
                 extraPort: port,
+                keepsCredentials: self.command.hasOption("--keep-credentials"),
                 on: self.loop
             )
         } catch {

@@ -49,7 +49,7 @@ public struct StartCommand: Sendable {
             "--trace-share",
         ]
         .flatMap { name in self.command.optionValue(name).map { [name, $0] } ?? [] }
-            + ["--attach", "--immediate"].filter(self.command.hasOption)
+            + ["--attach", "--immediate", "--keep-credentials"].filter(self.command.hasOption)
     }
 
     private var arguments: [String] {

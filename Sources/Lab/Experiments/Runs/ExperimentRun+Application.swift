@@ -34,9 +34,10 @@ extension ExperimentRun {
         let deployment =
             FunctionDeployment(self.plan.functionServices, of: application, in: self.cluster)
         self.deployment = deployment
+        let environment = self.environment
         try await application.startCopies(
             in: self.plan.directory,
-            environment: self.environment.commands,
+            environment: { $0.functions == nil ? environment.commands : environment.functions },
             prepare: deployment.prepare,
             isInterrupted: { self.isInterrupted }
         )

@@ -9,7 +9,13 @@ import Topology
 extension ExperimentRun {
     /// The environment, rebuilt for each command because the setup may have changed keys.
     var environment: RunEnvironment {
-        RunEnvironment(self.plan, self.cluster, self.directory, application: self.application)
+        RunEnvironment(
+            self.plan,
+            self.cluster,
+            self.directory,
+            application: self.application,
+            adapters: self.adapters
+        )
     }
 
     func prepareCluster() async throws(ClusterError) {
@@ -25,9 +31,12 @@ extension ExperimentRun {
                 "programs use root credentials: the environment has no access key for this cluster"
             )
         }
-        if self.plan.runsPrograms, let source = self.environment.realCredentialSource {
-            self.progress.console.warnOfRealCredentials(from: source)
-        }
+        self.adapters = try await RunAdapters.install(
+            for: self.plan,
+            on: self.cluster,
+            in: self.directory
+        )
+        for notice in self.adapters?.notices ?? [] { self.progress.log("! " + notice) }
         do throws(FileError) {
             try Files.createDirectory(self.directory.files)
         } catch {

@@ -42,6 +42,7 @@ import UserText
     var load: LoadGenerator?
     var application: RunningApplication?
     var deployment: FunctionDeployment?
+    var adapters: RunAdapters?
     /// The tables' usage during the measured period, as JSON.
     private(set) var trafficUsage: [UInt8]?
     /// Whether `--hold` is waiting for Ctrl-C.

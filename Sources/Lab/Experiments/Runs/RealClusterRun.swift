@@ -117,6 +117,7 @@ struct RealClusterRun {
             self.plan.topology,
             in: directory,
             isImmediate: self.plan.isImmediate,
+            keepsCredentials: self.plan.keepsCredentials,
             replication: self.plan.chosenReplication,
             avoiding: self.plan.probe?.port
                 ?? self.plan.services.flatMap(\.fixedPorts.values).max(),

@@ -20,6 +20,7 @@ extension TestClusterHandle {
         in directory: RunDirectory,
         isRecorded: Bool = true,
         isImmediate: Bool = false,
+        keepsCredentials: Bool = false,
         replication: ReplicationDelay? = nil,
         avoiding port: UInt16? = nil,
         on loop: EventLoop
@@ -37,6 +38,7 @@ extension TestClusterHandle {
             firstPortOffset: offset
         )
         if let replication { launch.options = ["--replication", replication.text] }
+        if keepsCredentials { launch.options.append("--keep-credentials") }
         return try await self.start(topology, options: launch, on: loop)
     }
 

@@ -364,8 +364,8 @@ import Topology
         let address = "http://127.0.0.1:\(self.proxy.port)"
         let path = mode == .wholeCommand ? nil : (self.runner as? AdapterTestRunner)?.path
         let environment = self.temporaryCluster.clientEnvironment(keepsCredentials: false)
-            .settingVariables([
-                "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
+            .movingDynamoDB(to: address).settingVariables([
+                "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
                 "ATOLL_EXPLORE": address + (path ?? ""),
                 "ATOLL_ISOLATION": mode == .shared ? "shared" : "process",
                 "ATOLL_UNIT": self.options.runner.runsFiles ? "file" : "test",

@@ -2,7 +2,6 @@ import CommandKit
 import JSON
 import Primitives
 import Services
-import TemporaryClusters
 import Topology
 import UserText
 
@@ -113,12 +112,11 @@ struct CopyPackager {
             + (Files.exists(client) ? [client, function.handler] : [self.folder + "/runtime.cjs"])
     }
 
-    /// The inherited variables that could lead a function to AWS, unless the service sets them.
+    /// The inherited variables that bypass the function's guard, unless the service sets them.
     ///
     /// The gateway's Lambda endpoint has no `Invoke`, so such a call counts as not provided.
     private var removedVariables: [String] {
         let names = self.environment.lines.map { String($0.prefix { $0 != "=" }) }
-        let isolated = self.environment.withoutCredentialProviders(in: self.folder)
         return names.filter { name in
             guard self.service.service.environment[name] == nil else { return false }
             let isLocal = ["127.0.0.1:", "localhost:"].contains { host in
@@ -126,10 +124,9 @@ struct CopyPackager {
                     self.environment[name]?.hasPrefix($0 + host) == true
                 }
             }
-            return isolated[name] == nil || Self.proxyVariables.contains(name.lowercased())
+            return Self.proxyVariables.contains(name.lowercased())
                 || name.hasPrefix(Self.endpointPrefix) && !isLocal
-                || [Self.endpointPrefix, Self.endpointPrefix + "_LAMBDA", "AWS_SESSION_TOKEN"]
-                    .contains(name)
+                || [Self.endpointPrefix, Self.endpointPrefix + "_LAMBDA"].contains(name)
         }
     }
 
@@ -137,14 +134,13 @@ struct CopyPackager {
         String]
     {
         var variables = function.variables
-        let isolated = self.environment.withoutCredentialProviders(in: self.folder)
         let shared = self.environment["AWS_ENDPOINT_URL_DYNAMODB"] ?? ""
         let removed = self.removedVariables
-        for name in isolated.lines.map({ String($0.prefix { $0 != "=" }) })
+        for name in self.environment.lines.map({ String($0.prefix { $0 != "=" }) })
         where self.service.service.environment[name] == nil {
-            if isolated[name] != self.environment[name] { variables[name] = isolated[name] }
-            guard let endpoint, name.hasPrefix(Self.endpointPrefix), isolated[name] == shared,
-                !removed.contains(name), let colon = shared.lastIndex(of: ":")
+            guard let endpoint, name.hasPrefix(Self.endpointPrefix),
+                self.environment[name] == shared, !removed.contains(name),
+                let colon = shared.lastIndex(of: ":")
             else { continue }
             variables[name] = "\(shared[..<colon]):\(endpoint)"
         }

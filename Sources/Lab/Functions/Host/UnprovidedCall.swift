@@ -1,4 +1,4 @@
-import JSON
+import AWSProtocols
 import UserText
 
 /// A function's request to an AWS service that nothing provides, or to a host outside this machine.
@@ -22,25 +22,17 @@ struct UnprovidedCall {
 
     /// An error in the service's protocol, which SDKs do not retry.
     var response: OutgoingResponse {
-        let code = "AtollServiceNotProvided"
-        let message =
-            "Nothing provides \(self.target) in this experiment; add a service with provides"
-        guard self.contentType.contains("json") || self.isProxied else {
-            let error =
-                "<Error><Code>\(code)</Code>"
-                + "<Message>\(TextEscaper.escapeForXML(message))</Message></Error>"
-            let isQuery = self.contentType.contains("x-www-form-urlencoded")
-            return OutgoingResponse(
-                status: 400,
-                headers: [("Content-Type", "text/xml"), ("x-amzn-ErrorType", code)],
-                body: Array((isQuery ? "<ErrorResponse>\(error)</ErrorResponse>" : error).utf8)
-            )
-        }
-        var response = OutgoingResponse(
-            self.isProxied ? 403 : 400,
-            json: ["__type": .string(code), "message": .string(message)]
+        let reply = UnprovidedService.makeReply(
+            service: self.target,
+            contentType: self.isProxied ? "" : self.contentType,
+            message:
+                "Nothing provides \(self.target) in this experiment; add a service with provides"
         )
-        response.headers.append(("x-amzn-ErrorType", code))
-        return response
+        return OutgoingResponse(
+            status: self.isProxied ? 403 : reply.status,
+            headers: [(name: "Content-Type", value: reply.contentType)]
+                + reply.headers.map { (name: $0.name, value: $0.value) },
+            body: reply.body
+        )
     }
 }

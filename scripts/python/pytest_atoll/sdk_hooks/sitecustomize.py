@@ -1,4 +1,4 @@
-"""Python imports this module at startup, because `--like moto` puts it on PYTHONPATH."""
+"""Python imports this module at startup, because Atoll puts it on PYTHONPATH."""
 
 import importlib
 import os

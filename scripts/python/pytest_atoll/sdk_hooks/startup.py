@@ -1,4 +1,4 @@
-"""Prepares a Python process under `--like moto`, without importing botocore or moto for it."""
+"""Prepares a Python process that Atoll has started, without importing botocore or moto for it."""
 
 from __future__ import annotations
 
@@ -12,8 +12,30 @@ from . import default_region
 
 
 def install() -> None:
-    if not (endpoint := os.environ.get("ATOLL_HOOKS_ENDPOINT")):
-        return
+    if "ATOLL_CONFINED" in os.environ and (cluster := os.environ.get("AWS_ENDPOINT_URL_DYNAMODB")):
+        keep_off_aws(cluster)
+    if endpoint := os.environ.get("ATOLL_HOOKS_ENDPOINT"):
+        follow_moto(endpoint)
+
+
+def keep_off_aws(cluster: str) -> None:
+    def hook_botocore() -> None:
+        # A background process may outlive the cluster's folder.
+        with contextlib.suppress(ImportError):
+            from . import aws_hosts
+
+            aws_hosts.redirect(setattr, lambda: cluster)
+
+    def leave_other_services_to_moto() -> None:
+        """moto mocks only requests for AWS's hosts. The other hook stops those that it lets by."""
+        if os.environ.get("AWS_ENDPOINT_URL") == cluster:
+            del os.environ["AWS_ENDPOINT_URL"]
+
+    after_import("botocore.endpoint", hook_botocore)
+    after_import("moto", leave_other_services_to_moto)
+
+
+def follow_moto(endpoint: str) -> None:
     # `atoll exec` reports a failed command that never got here.
     with contextlib.suppress(OSError):
         os.mkdir(os.path.join(os.path.dirname(__file__), "loaded"))

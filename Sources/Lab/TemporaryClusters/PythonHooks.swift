@@ -1,11 +1,13 @@
-import CommandKit
+public import CommandKit
 public import Topology
 import UserText
 
-/// Code that Python loads at startup under `--like moto`, whichever test runner it then runs.
+/// Code that Python loads at startup, whichever program or test runner it then runs.
+///
+/// It keeps botocore's requests off AWS, and follows moto's mocks under `--like moto`.
 ///
 /// Its files are in `scripts/python/pytest_atoll/sdk_hooks`, since the pytest plugin shares them.
-struct PythonMotoHooks {
+public struct PythonHooks: Sendable {
     private static let source = "built-in:/python-hooks"
     private static let programs: Set<Substring> = [
         "python", "pypy", "pytest", "nose", "coverage", "behave", "django-admin", "uv", "poetry",
@@ -13,7 +15,7 @@ struct PythonMotoHooks {
 
     private let folder: String
 
-    init(installingIn root: String) throws(ClusterError) {
+    public init(installingIn root: String) throws(ClusterError) {
         // The plugin never reports a call site in a folder of this name.
         self.folder = root + "/site-packages"
         let package = self.folder + "/_atoll_hooks"
@@ -30,14 +32,19 @@ struct PythonMotoHooks {
 
     var wasLoaded: Bool { Files.exists(self.folder + "/_atoll_hooks/loaded") }
 
-    /// Adds the variables that load the hooks, and that list the region settings made by Atoll.
-    func addVariables(to environment: ClientEnvironment, for command: [String]) -> ClientEnvironment
-    {
+    /// Makes Python load the hooks.
+    public func addSearchPath(to environment: ClientEnvironment) -> ClientEnvironment {
         let paths = [self.folder, environment["PYTHONPATH"] ?? ""].filter { !$0.isEmpty }
+        return environment.settingVariables(["PYTHONPATH": paths.joined(separator: ":")])
+    }
+
+    /// Also makes them follow moto's mocks, and lists the region settings made by Atoll.
+    func addMotoVariables(to environment: ClientEnvironment, for command: [String])
+        -> ClientEnvironment
+    {
         // A script or Makefile may set the same region on purpose, which Python could not detect.
         let supplied = Self.isPython(command) ? environment.suppliedRegionSettings : []
-        return environment.settingVariables([
-            "PYTHONPATH": paths.joined(separator: ":"),
+        return self.addSearchPath(to: environment).settingVariables([
             "ATOLL_HOOKS_ENDPOINT": environment["AWS_ENDPOINT_URL_DYNAMODB"] ?? "",
             "ATOLL_HOOKS_GATEWAY": environment["AWS_ENDPOINT_URL_LAMBDA"] ?? "",
             "ATOLL_SUPPLIED_REGION": supplied.joined(separator: ","),
