@@ -117,7 +117,7 @@ class CallSites:
         return self.levels[file]
 
     def classify(self, path: pathlib.Path) -> int | None:
-        if path.suffix != ".py" or INSTALLED & set(path.parts) or path.parent == OWN_FOLDER:
+        if path.suffix != ".py" or INSTALLED & set(path.parts) or OWN_FOLDER in path.parents:
             return None
         if STANDARD_LIBRARY in path.parents:
             return None
