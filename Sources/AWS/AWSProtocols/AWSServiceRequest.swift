@@ -55,10 +55,12 @@ public struct AWSServiceRequest: Equatable, Sendable {
         }
     }
 
-    /// The body if it is a JSON object; an empty body counts as an empty object.
+    /// The body if it is a JSON object within the limits; an empty body counts as an empty object.
     public var json: JSONValue? {
         guard !self.body.isEmpty else { return [:] }
-        guard let json = try? JSONValue(parsing: self.body), json.members != nil else { return nil }
+        guard !self.hasTooManyValues, let json = try? JSONValue(parsing: self.body),
+            json.members != nil
+        else { return nil }
         return json
     }
 

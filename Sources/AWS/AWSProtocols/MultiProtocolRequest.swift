@@ -31,34 +31,32 @@ public struct ServiceWireSchema: Sendable {
 ///
 /// It exposes the input as JSON and encodes the response in the request's protocol.
 public struct MultiProtocolRequest: Sendable {
-    private enum WireProtocol { case cbor, json, query }
-
-    private let wire: WireProtocol
+    private let wire: AWSServiceRequest.BodyFormat
     private let model: ServiceWireSchema
     public let operation: String
-    /// The decoded input, or nil if the body is malformed.
+    /// The decoded input, or nil if the body is malformed or has too many values.
     ///
     /// In the query protocol, all leaves are strings.
     public let input: JSONValue?
 
     public init(_ call: AWSServiceRequest, _ model: ServiceWireSchema) {
         self.model = model
-        let segments = call.segments
-        if segments.dropLast().last == "operation", let operation = segments.last {
-            self.wire = .cbor
-            self.operation = operation
-            let decoded = try? CBOR.decode(call.body)
+        self.wire = call.bodyFormat
+        switch self.wire {
+        case .cbor:
+            self.operation = call.segments.last ?? ""
+            let decoded = call.hasTooManyValues ? nil : try? CBOR.decode(call.body)
             let json = decoded?.length == call.body.count ? decoded?.item.json : nil
             self.input = call.body.isEmpty ? [:] : json?.members != nil ? json : nil
-        } else if !call.target.isEmpty {
-            self.wire = .json
+        case .json:
             self.operation = call.operation
             self.input = call.json
-        } else {
-            let parameters = call.query + AWSServiceRequest.Parameter.parseList(call.body[...])
-            self.wire = .query
+        case .query:
+            let form =
+                call.hasTooManyValues ? nil : AWSServiceRequest.Parameter.parseList(call.body[...])
+            let parameters = call.query + (form ?? [])
             self.operation = parameters.first { $0.name == "Action" }?.value ?? ""
-            self.input = QueryProtocolDecoder.decodeParameters(parameters)
+            self.input = form == nil ? nil : QueryProtocolDecoder.decodeParameters(parameters)
         }
     }
 

@@ -17,7 +17,7 @@ extension PackedValue {
     }
 
     /// Where the first member of a container begins.
-    fileprivate var contentStart: Int {
+    var contentStart: Int {
         self.bytes.withUnsafeBytes { buffer in
             var cursor = PackedValueCursor(buffer, at: self.range.lowerBound + 1)
             _ = cursor.readVarint()

@@ -44,6 +44,14 @@ public struct PackedValueWriter: Sendable {
     private var top = OpenContainer(content: .outside, contentStart: 0)
     /// The open containers around `top`, the outermost first.
     private var outer: [OpenContainer] = []
+    /// The members written so far that add at least one byte to an item's size.
+    private var memberCount = 0
+
+    /// Whether the value so far has more members than an item has bytes.
+    ///
+    /// A parser of untrusted input stops here, because sorting and unpacking take far more memory
+    /// than the input.
+    public var hasTooManyMembers: Bool { self.memberCount > ItemLimits.itemBytesMax }
 
     public init(reserving capacity: Int = 0) {
         if capacity > 0 { self.bytes.reserveCapacity(capacity) }
@@ -93,6 +101,14 @@ public struct PackedValueWriter: Sendable {
     public mutating func writePackedValue(_ value: PackedValue) {
         self.prepareToAppendValue()
         self.bytes.append(contentsOf: value.bytes[value.range])
+    }
+
+    /// Appends copies of all elements of `list` to the open list.
+    public mutating func writeElements(of list: PackedValue) {
+        precondition(self.top.content == .list && list.type == .list)
+        self.top.count += list.count
+        self.memberCount += list.count
+        self.bytes.append(contentsOf: list.bytes[list.contentStart..<list.range.upperBound])
     }
 
     // MARK: Containers
@@ -181,6 +197,7 @@ public struct PackedValueWriter: Sendable {
     /// Forgets all that was written, for instance after an error.
     public mutating func reset() {
         self.bytes = []
+        self.memberCount = 0
         self.top = OpenContainer(content: .outside, contentStart: 0)
         if !self.outer.isEmpty { self.outer.removeAll(keepingCapacity: true) }
     }
@@ -235,7 +252,9 @@ public struct PackedValueWriter: Sendable {
     private mutating func prepareToAppendValue() {
         switch self.top.content {
         case .outside: precondition(self.bytes.isEmpty)
-        case .list: self.top.count += 1
+        case .list:
+            self.top.count += 1
+            self.memberCount &+= 1
         case .map, .item:
             precondition(self.top.hasName)
             self.top.hasName = false
@@ -283,6 +302,8 @@ public struct PackedValueWriter: Sendable {
             }
             self.top.isSorted = order == .less
         }
+        // An empty set member has no size, but a valid set has at most one.
+        if !key.isEmpty || self.top.count > 0 { self.memberCount &+= 1 }
         self.top.count += 1
         self.top.lastStart = self.bytes.count
         self.writeSizedBytes(key)

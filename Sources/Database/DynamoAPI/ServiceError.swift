@@ -53,6 +53,7 @@ public struct ServiceError: Error, Equatable, Sendable {
     private var fields: HeapBox<BoxedStorage>
 
     public init(_ kind: Kind, _ message: String, item: Item? = nil) {
+        let message = RequestLimits.abbreviated(message)
         self.fields = HeapBox(BoxedStorage(kind: kind, message: message, item: item))
     }
 

@@ -85,6 +85,12 @@ public import Primitives
             let message = "There is no \(service) in \(call.region)."
             return ServiceReply(ServiceFailure("UnknownOperationException", message), .json10)
         }
+        guard !call.hasTooManyValues else {
+            let message =
+                "The request has more than \(AWSServiceRequest.valuesMax) values; shorten its "
+                + "lists, or send several requests."
+            return ServiceReply(ServiceFailure("ValidationException", message), .json10)
+        }
         return await host.respond(to: call)
     }
 }

@@ -35,7 +35,9 @@ final class PerRequestFaultInjector {
     private(set) var tables: [String: JSONValue] = [:]
 
     private(set) lazy var body =
-        self.source.flatMap { try? JSONValue(parsing: $0.bytes, in: $0.body) } ?? [:]
+        self.source.flatMap {
+            RequestNameParser.parseBody(of: self.operation, in: $0.bytes, body: $0.body)
+        } ?? [:]
     private(set) lazy var summary = RequestSummary(operation: self.operation, body: self.body)
     /// The decoded operation, or nil if a node would reject the request regardless of its tables.
     private(set) lazy var decoded: Operation? = self.source.flatMap {

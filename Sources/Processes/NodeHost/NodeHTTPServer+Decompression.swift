@@ -6,8 +6,9 @@ import HTTP
 extension NodeHTTPServer {
     /// Returns a buffer with the request's target followed by its decompressed body.
     ///
-    /// An unknown coding, a damaged body and an oversized one are internal errors, as in DynamoDB
-    /// (see ScyllaDB's test_compressed_request.py). The message adds the cause.
+    /// An unknown coding and a damaged body are internal errors, as in DynamoDB (see ScyllaDB's
+    /// test_compressed_request.py). An oversized body is a validation error, so that SDKs do not
+    /// send it again.
     static func decompressRequest(
         _ request: HTTPRequest,
         bytes: [UInt8]
@@ -28,7 +29,8 @@ extension NodeHTTPServer {
                     "exceeds \(limit) bytes after decompression, or \(Inflater.membersMax) gzip "
                         + "members; send smaller requests"
                 }
-            throw ServiceError(.internalServer, "The request body \(cause)")
+            let kind: ServiceError.Kind = error == .tooLarge ? .validation : .internalServer
+            throw ServiceError(kind, "The request body \(cause)")
         }
         return (joined, 0..<start, start..<joined.count)
     }

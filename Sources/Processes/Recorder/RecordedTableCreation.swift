@@ -22,6 +22,10 @@ struct RecordedTableCreation: Equatable {
         in region: String
     ) -> RecordedTableCreation? {
         guard self.loads.contains(where: { $0.elementsEqual(source.bytes[source.target]) }),
+            !JSONReader.hasMoreValues(
+                than: RequestLimits.treeValuesMax,
+                in: source.bytes[source.body]
+            ),
             let json = try? JSONValue(parsing: source.bytes, in: source.body),
             let name = json["TargetTableName"] ?? json["TableCreationParameters"]?["TableName"]
         else { return nil }

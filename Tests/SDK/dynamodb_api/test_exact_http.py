@@ -70,7 +70,7 @@ def test_compressed_requests(port, table):
         assert (answer.status, answer.error) == (500, "InternalServerError")
     for size in (20 << 20, 65 << 20):
         answer = put(port, table, "bad", gzipped, lambda b: gzip.compress(b + b" " * size, 1))
-        assert (answer.status, answer.error) == (500, "InternalServerError")
+        assert (answer.status, answer.error) == (400, "ValidationException")
         assert "exceeds 16777216 bytes after decompression" in str(answer.json)
     assert "Item" not in get(port, table, "bad").json
 

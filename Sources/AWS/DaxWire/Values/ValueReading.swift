@@ -6,6 +6,7 @@ import DynamoAPI
 extension CBORCursor {
     /// Reads a value; the writer bounds recursion by rejecting excessive nesting.
     mutating func readValue(into writer: inout PackedValueWriter) throws(ServiceError) {
+        guard !writer.hasTooManyMembers else { throw .itemTooLarge }
         let head = try self.readHeader()
         switch head.major {
         case .text: writer.writeString(try Self.validatedUTF8(self.readBytes(head.argument)))
@@ -50,6 +51,7 @@ extension CBORCursor {
                 ? .stringSet : tag == DaxCBORTag.numberSet ? .numberSet : .binarySet
         )
         while self.hasNextElement(&count) {
+            guard !writer.hasTooManyMembers else { throw .itemTooLarge }
             if tag == DaxCBORTag.numberSet {
                 writer.writeSetMember(try self.readNumber())
             } else {

@@ -6,7 +6,7 @@ import Primitives
 ///
 /// Like DynamoDB, it checks the types of an entire request before any value rule. A wrong type
 /// throws immediately. A violated rule is recorded in ``problem``, and the remaining input is
-/// parsed but discarded.
+/// parsed but discarded. An item or value with more members than fit in 400 KB is such a violation.
 struct AttributeReader {
     /// The first rule that a value breaks: a ValidationException.
     private(set) var problem: AttributeViolation?
@@ -32,11 +32,20 @@ struct AttributeReader {
     )
 
     private mutating func recordViolation(
-        _ problem: String,
+        _ problem: @autoclosure () -> String,
         _ layer: AttributeViolation.ValidationStage = .content
     ) {
-        if self.problem == nil { self.problem = AttributeViolation(text: problem, layer: layer) }
+        if self.problem == nil {
+            let text = RequestLimits.abbreviated(problem())
+            self.problem = AttributeViolation(text: text, layer: layer)
+        }
         self.isDiscarding = true
+    }
+
+    @inline(__always)
+    private mutating func checkMemberCount() {
+        guard self.writer.hasTooManyMembers else { return }
+        self.recordViolation(ServiceError.itemTooLarge.message, .size)
     }
 
     /// Reads a map of attributes; nil once there is a problem.
@@ -61,6 +70,9 @@ struct AttributeReader {
         return self.isDiscarding ? nil : self.writer.finishValue().unpacked()
     }
 
+    /// Checks further values without returning them, until ``resetForNextValue()``.
+    mutating func discardInput() { self.isDiscarding = true }
+
     /// Resets the reader for the next value.
     mutating func resetForNextValue() {
         self.problem = nil
@@ -69,10 +81,12 @@ struct AttributeReader {
     }
 
     private mutating func readMapEntries(_ reader: inout RequestReader) throws(ServiceError) {
-        while let name = try reader.nextName() {
+        while let name = try reader.nextUncountedName() {
+            self.checkMemberCount()
             if name.range.isEmpty {
+                let isPlain = self.style == .plain
                 self.recordViolation(
-                    self.style == .plain
+                    isPlain
                         ? "Empty attribute name"
                         : Self.invalid + "Attribute names must not be empty"
                 )
@@ -114,14 +128,20 @@ struct AttributeReader {
         _ reader: inout RequestReader,
         seen: inout UInt16
     ) throws(ServiceError) {
-        while let code = try reader.nextName() {
+        var nulls: UInt16 = 0
+        while let code = try reader.nextUncountedName() {
             guard let type = self.attributeType(forCode: code, in: reader) else {
                 try reader.skipValue()
                 continue
             }
             let bit: UInt16 = 1 << UInt16(type.rawValue)
             guard seen & bit == 0 else { throw reader.duplicateMemberError() }
-            guard try reader.hasNonNullValue() else { continue }
+            guard try reader.hasNonNullValue() else {
+                // Some clients send every absent type as null, so only repetitions are counted.
+                if nulls & bit != 0 { try reader.countValue() }
+                nulls |= bit
+                continue
+            }
             // Errors in a second value take precedence over the error for having two types.
             if seen != 0 { self.isDiscarding = true }
             seen |= bit
@@ -204,9 +224,10 @@ struct AttributeReader {
                 try DecimalNumber(text: bytes)
             }
         } catch {
-            var message = error.message
-            if error == .malformed { message += ": " + reader.json.decodeString(text) }
-            self.recordViolation(message, .number)
+            self.recordViolation(
+                error.message + (error == .malformed ? ": " + reader.json.decodeString(text) : ""),
+                .number
+            )
             return nil
         }
     }
@@ -227,7 +248,10 @@ struct AttributeReader {
     private mutating func readList(_ reader: inout RequestReader) throws(ServiceError) {
         try reader.beginArray(.list)
         self.beginListOrMap { writer throws(ValueError) in try writer.beginList() }
-        while try reader.nextElement() { try self.readTypedValue(&reader) }
+        while try reader.nextUncountedElement() {
+            self.checkMemberCount()
+            try self.readTypedValue(&reader)
+        }
         if !self.isDiscarding { self.writer.endList() }
     }
 
@@ -265,7 +289,8 @@ struct AttributeReader {
         let start = reader.json.offset
         try reader.beginArray(.list)
         if !self.isDiscarding { self.writer.beginSet(type) }
-        while try reader.nextElement() {
+        while try reader.nextUncountedElement() {
+            self.checkMemberCount()
             if try reader.hasNonNullValue() {
                 try self.readSetMember(type, &reader)
             } else {
@@ -276,9 +301,8 @@ struct AttributeReader {
         do throws(ValueError) {
             try self.writer.endSet()
         } catch {
-            self.recordViolation(
-                self.invalidSetMessage(error, type: type, start: start, reader: reader)
-            )
+            let message = self.invalidSetMessage(error, type: type, start: start, reader: reader)
+            self.recordViolation(message)
         }
     }
 

@@ -9,6 +9,9 @@ struct BatchRequestParameters {
     /// `RequestItems`, kept only if it has an invalid table name and is short enough to quote.
     private var rejectedItems: JSONValue?
 
+    /// The elements of one table's list that are decoded: ten times the longest valid list.
+    static let decodedMax = 1_000
+
     private static let quotedBytesMax = 16 << 10
 
     /// Reads a batch request, calling `readTable` for each table's value in `RequestItems`.

@@ -19,6 +19,7 @@ struct ConstraintValidator {
 
     /// Records that `value` at `path` violates a rule; nil is shown as `null`.
     mutating func addViolation(_ value: String?, at path: String, _ rule: String) {
+        guard !self.isFull else { return }
         let shown = value.map { "'\($0)'" } ?? "null"
         self.appendViolation("Value \(shown) at '\(path)' failed to satisfy constraint: \(rule)")
     }
@@ -45,7 +46,7 @@ struct ConstraintValidator {
     private var isFull: Bool { self.violations.count >= Self.violationsMax }
 
     private mutating func appendViolation(_ text: String) {
-        if !self.isFull { self.violations.append(text) }
+        if !self.isFull { self.violations.append(RequestLimits.abbreviated(text)) }
     }
 
     /// Rejects an empty table name, which DynamoDB checks first.
@@ -127,6 +128,7 @@ struct ConstraintValidator {
     ) -> Choice? {
         guard let value else { return nil }
         if let choice = table[value] { return choice }
+        guard !self.isFull else { return nil }
         self.addViolation(value, at: path(), "Member must satisfy enum value set: [\(table.list)]")
         return nil
     }

@@ -91,6 +91,8 @@ enum ExpressionBindingsReader {
         try reader.beginObject(AttributeReader.mapOfValues)
         while let name = try reader.nextName() {
             let placeholder = reader.json.bytes(of: name)
+            // Beyond the limit, the values are only checked for their types.
+            if reader.json.offset - start > self.valuesBytesMax { attributes.discardInput() }
             if let value = try attributes.readValue(&reader) {
                 values.append(ValueBinding(placeholder: placeholder, value: value))
             } else if let violation = attributes.problem {
@@ -115,7 +117,7 @@ enum ExpressionBindingsReader {
             }
             return false
         }
-        let sorted = names.sorted { $0.lexicographicallyPrecedes($1) }
+        let sorted = names.sorted(by: ByteComparison.isLess)
         return zip(sorted, sorted.dropFirst()).contains { $0 == $1 }
     }
 }

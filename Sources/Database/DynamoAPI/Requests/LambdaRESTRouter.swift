@@ -75,6 +75,8 @@ public enum LambdaRESTRouter {
         _ bytes: [UInt8]
     ) throws(ServiceError) -> JSONValue {
         var body = JSONValue.object([])
+        guard !JSONReader.hasMoreValues(than: RequestLimits.treeValuesMax, in: bytes[request.body])
+        else { throw .tooManyValues(limit: RequestLimits.treeValuesMax) }
         if !request.body.isEmpty {
             do throws(JSONError) {
                 body = try JSONValue(parsing: Array(bytes[request.body]))

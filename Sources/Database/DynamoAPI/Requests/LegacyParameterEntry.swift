@@ -96,8 +96,10 @@ struct LegacyParameterEntry {
         _ constraints: inout ConstraintValidator
     ) {
         for entry in entries ?? [] {
-            let name = String(decoding: entry.attribute, as: UTF8.self)
-            let member = "\(path).\(name).member.comparisonOperator"
+            var member: String {
+                let name = String(decoding: entry.attribute, as: UTF8.self)
+                return "\(path).\(name).member.comparisonOperator"
+            }
             if requiresOperator { constraints.checkNotNull(entry.comparison != nil, at: member) }
             _ = constraints.parseEnum(
                 entry.comparison,

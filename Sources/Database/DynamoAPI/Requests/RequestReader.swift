@@ -2,7 +2,8 @@ import JSON
 
 /// Reads request members as their expected types, with DynamoDB's messages for mismatches.
 ///
-/// As in DynamoDB, a null member counts as absent.
+/// As in DynamoDB, a null member counts as absent. Every member and element that is read or skipped
+/// counts toward ``RequestLimits/valuesMax``, so no decoder can collect more than that.
 struct RequestReader {
     var json: JSONReader
     /// The wording of validation errors.
@@ -11,6 +12,7 @@ struct RequestReader {
     let endpoint: ServiceEndpoint?
     /// The table ARNs that have been read so far.
     var arns = RequestTableARNs()
+    private var valuesLeft = RequestLimits.valuesMax
 
     init(_ input: UnsafeBufferPointer<UInt8>, at endpoint: ServiceEndpoint? = nil) {
         self.json = JSONReader(input)
@@ -140,6 +142,14 @@ struct RequestReader {
     }
 
     mutating func nextName() throws(ServiceError) -> JSONStringSpan? {
+        guard let name = try self.nextUncountedName() else { return nil }
+        try self.countValue()
+        return name
+    }
+
+    /// Returns the next name inside an item or attribute value, which has a limit of its own.
+    @inline(__always)
+    mutating func nextUncountedName() throws(ServiceError) -> JSONStringSpan? {
         do throws(JSONError) { return try self.json.nextName() } catch { throw ServiceError(error) }
     }
 
@@ -152,13 +162,69 @@ struct RequestReader {
     }
 
     mutating func nextElement() throws(ServiceError) -> Bool {
+        guard try self.nextUncountedElement() else { return false }
+        try self.countValue()
+        return true
+    }
+
+    /// Whether another element follows inside an attribute value, which has a limit of its own.
+    @inline(__always)
+    mutating func nextUncountedElement() throws(ServiceError) -> Bool {
         do throws(JSONError) { return try self.json.nextElement() } catch {
             throw ServiceError(error)
         }
     }
 
+    /// Advances in a list of limited length, and counts its elements in `count`.
+    ///
+    /// Elements beyond `decodedMax` are only counted, so that a list of any length gets DynamoDB's
+    /// error for its length. The caller must reject such a list.
+    mutating func nextElement(counting count: inout Int, decodedMax: Int) throws(ServiceError)
+        -> Bool
+    {
+        guard count >= decodedMax else {
+            guard try self.nextElement() else { return false }
+            count += 1
+            return true
+        }
+        do throws(JSONError) {
+            while try self.json.nextElement() {
+                count += 1
+                try self.json.skipValue()
+            }
+        } catch {
+            throw ServiceError(error)
+        }
+        return false
+    }
+
     mutating func skipValue() throws(ServiceError) {
-        do throws(JSONError) { try self.json.skipValue() } catch { throw ServiceError(error) }
+        var valuesLeft = self.valuesLeft
+        do throws(JSONError) { try self.json.skipValue(countingDown: &valuesLeft) } catch {
+            throw ServiceError(error)
+        }
+        guard valuesLeft >= 0 else { throw .tooManyValues(limit: RequestLimits.valuesMax) }
+        self.valuesLeft = valuesLeft
+    }
+
+    /// Reads the rest of the request as a tree.
+    mutating func readTree() throws(ServiceError) -> JSONValue {
+        guard !self.json.hasMoreValues(than: RequestLimits.treeValuesMax) else {
+            throw .tooManyValues(limit: RequestLimits.treeValuesMax)
+        }
+        do throws(JSONError) {
+            let value = try JSONValue(reading: &self.json)
+            try self.json.expectEndOfInput()
+            return value
+        } catch {
+            throw ServiceError(error)
+        }
+    }
+
+    @inline(__always)
+    mutating func countValue() throws(ServiceError) {
+        guard self.valuesLeft > 0 else { throw .tooManyValues(limit: RequestLimits.valuesMax) }
+        self.valuesLeft -= 1
     }
 
     mutating func expectEnd() throws(ServiceError) {

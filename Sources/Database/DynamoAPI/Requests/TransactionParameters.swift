@@ -44,8 +44,7 @@ struct TransactionParameters {
                 guard self.count == nil else { throw reader.duplicateMemberError() }
                 var count = 0
                 try reader.beginArray(.list)
-                while try reader.nextElement() {
-                    count += 1
+                while try reader.nextElement(counting: &count, decodedMax: Self.actionsMax) {
                     try self.readTransactItem(&reader, at: count)
                 }
                 self.count = count
@@ -62,8 +61,6 @@ struct TransactionParameters {
         _ reader: inout RequestReader,
         at position: Int
     ) throws(ServiceError) {
-        // Skip further elements, because the request will be rejected for its length anyway.
-        guard position <= Self.actionsMax else { return try reader.skipValue() }
         guard try reader.hasNonNullValue() else {
             self.isIncomplete = true
             return

@@ -66,13 +66,7 @@ extension ValidatedRequestJSON {
         _ shape: APIModelShape,
         namesTable: Bool
     ) throws(ServiceError) {
-        let value: JSONValue
-        do throws(JSONError) {
-            value = try JSONValue(reading: &reader.json)
-            try reader.json.expectEndOfInput()
-        } catch {
-            throw ServiceError(error)
-        }
+        let value = try reader.readTree()
         try shape.checkTypes(value, .element)
         self.init(checked: value)
         if namesTable { try self.checkTableName(in: reader.region) }

@@ -39,6 +39,8 @@ struct AttributeViolation: Equatable, Sendable {
         case number
         /// Excessive nesting, whose error never names the expression placeholder.
         case nesting
+        /// More members than fit in an item, whose error never has the count prefix.
+        case size
     }
 
     var text: String
@@ -46,7 +48,8 @@ struct AttributeViolation: Equatable, Sendable {
 
     /// Returns the error for an attribute of an item or key.
     func makeError(_ style: ValidationErrorFormat) -> ServiceError {
-        self.layer == .shape ? .validation(self.text) : style.makeError(self.text)
+        let hasPrefix = self.layer != .shape && self.layer != .size
+        return hasPrefix ? style.makeError(self.text) : .validation(self.text)
     }
 
     /// Returns the error for an expression attribute value.

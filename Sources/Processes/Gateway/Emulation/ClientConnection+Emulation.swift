@@ -1,4 +1,5 @@
 import ControlAPI
+import DynamoAPI
 import EmulatorRules
 import Emulators
 import EventLoop
@@ -19,6 +20,7 @@ extension ClientConnection {
         }
         guard emulation.settings.emulator == .moto else { return false }
         if let source = self.operation,
+            RequestLimits.allowsTree(of: self.operationName, body: source.body, in: source.bytes),
             let body = ARNAccountRewriter.fromMoto(account: self.motoAccount)
                 .translateBody(source.bytes[source.body])
         {
@@ -168,7 +170,9 @@ extension ClientConnection {
     }
 
     private var json: JSONValue {
-        self.operation.flatMap { try? JSONValue(parsing: $0.bytes, in: $0.body) } ?? [:]
+        self.operation.flatMap {
+            RequestNameParser.parseBody(of: self.operationName, in: $0.bytes, body: $0.body)
+        } ?? [:]
     }
 
     /// Returns false, and changes nothing, if the new request would exceed a limit.

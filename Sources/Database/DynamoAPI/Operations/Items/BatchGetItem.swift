@@ -140,8 +140,8 @@ private struct BatchGetParameters {
         guard self.keyCount == nil else { throw reader.duplicateMemberError() }
         var count = 0
         try reader.beginArray(.list)
-        while try reader.nextElement() {
-            count += 1
+        let decodedMax = BatchRequestParameters.decodedMax
+        while try reader.nextElement(counting: &count, decodedMax: decodedMax) {
             let (key, problem) = try ItemParameters.readAttributes(&reader, areKey: true)
             if let key { self.keys.append(key) }
             self.problem = self.problem ?? problem

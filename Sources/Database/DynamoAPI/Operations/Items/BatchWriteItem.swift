@@ -64,7 +64,8 @@ extension ServiceOperation {
         var tables: [BatchWriteTableWrites] = []
         var problem: ServiceError?
         var hasBadCount = false
-        var missing: [String] = []
+        var missing: [(table: String, position: Int, member: String)] = []
+        var total = 0
         let members = try BatchRequestParameters(
             &reader,
             "BatchWriteItemInput",
@@ -74,14 +75,15 @@ extension ServiceOperation {
             var writes = BatchWriteTableWrites(table: table, writes: [])
             try reader.beginArray(.list)
             var count = 0
-            while try reader.nextElement() {
-                count += 1
+            let decodedMax = BatchRequestParameters.decodedMax
+            while try reader.nextElement(counting: &count, decodedMax: decodedMax) {
                 let entry = try BatchWriteEntry(&reader)
-                if let write = entry.write { writes.writes.append(write) }
-                problem = problem ?? entry.problem
-                missing += entry.missing.map {
-                    "requestItems.\(table).member.\(count).member.\($0)"
+                total += 1
+                if let write = entry.write, total <= BatchWriteItemRequest.writesMax {
+                    writes.writes.append(write)
                 }
+                problem = problem ?? entry.problem
+                for member in entry.missing { missing.append((table, count, member)) }
             }
             if count < 1 || count > BatchWriteItemRequest.writesMax { hasBadCount = true }
             tables.append(writes)
@@ -96,10 +98,15 @@ extension ServiceOperation {
                     + "\(ConstraintValidator.lengthAtLeast)1]"
             )
         }
-        for path in missing { constraints.checkNotNull(false, at: path) }
+        for (table, position, member) in missing {
+            constraints.checkNotNull(
+                false,
+                at: "requestItems.\(table).member.\(position).member.\(member)"
+            )
+        }
         try constraints.throwIfViolated()
         if let problem { throw problem }
-        guard tables.reduce(0, { $0 + $1.writes.count }) <= BatchWriteItemRequest.writesMax else {
+        guard total <= BatchWriteItemRequest.writesMax else {
             throw .validation("Too many items requested for the BatchWriteItem call")
         }
         var request = BatchWriteItemRequest(tables: tables)

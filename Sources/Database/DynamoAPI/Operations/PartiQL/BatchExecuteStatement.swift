@@ -48,12 +48,7 @@ struct StatementList {
     init(_ reader: inout RequestReader, _ shape: String) throws(ServiceError) {
         self.shape = shape
         try reader.beginArray(.list)
-        while try reader.nextElement() {
-            self.count += 1
-            guard self.count <= Self.keptMax else {
-                try reader.skipValue()
-                continue
-            }
+        while try reader.nextElement(counting: &self.count, decodedMax: Self.keptMax) {
             var statement = StatementParameters()
             try reader.beginObject(.valueStructure(shape))
             while let name = try reader.nextMember() {

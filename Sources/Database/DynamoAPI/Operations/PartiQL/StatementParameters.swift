@@ -90,7 +90,8 @@ struct StatementParameters {
         guard problem.text.hasPrefix(AttributeReader.invalid + "Input collection [") else {
             return .validation(problem.text)
         }
-        return .validation(String(problem.text.filter { $0 != "\"" }))
+        let unquoted = problem.text.utf8.filter { $0 != UInt8(ascii: "\"") }
+        return .validation(String(decoding: unquoted, as: UTF8.self))
     }
 
     /// The statement, if it may be a GetItem.
