@@ -156,8 +156,22 @@ public struct PackedValue: Equatable, Sendable {
             self.tag == part.tag && self.comparePayloads(part, ByteComparison.contains)
         case .stringSet, .numberSet, .binarySet:
             self.type.memberType == part.type && self.containsSetMember(part)
-        case .list: self.elements.contains { $0 == part }
+        case .list: self.containsElement(part)
         case .null, .bool, .number, .map: false
+        }
+    }
+
+    private func containsElement(_ part: PackedValue) -> Bool {
+        self.bytes.withUnsafeBytes { buffer in
+            part.bytes.withUnsafeBytes { other in
+                let target = UnsafeRawBufferPointer(rebasing: other[part.range])
+                var cursor = PackedValueCursor(buffer, at: self.contentStart)
+                for _ in 0..<self.count {
+                    let element = cursor.readValueRange()
+                    if ByteComparison.areEqual(cursor.slice(element), target) { return true }
+                }
+                return false
+            }
         }
     }
 

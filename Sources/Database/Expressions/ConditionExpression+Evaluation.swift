@@ -6,55 +6,95 @@ extension ConditionExpression {
     /// A comparison with a missing attribute or between different types is false. The exception is
     /// `<>`, which always negates `=`, so that filters keep items without the attribute, as in
     /// DynamoDB.
-    public func evaluate(on item: Item?) -> Bool { self.evaluateNode(self.root, item) }
+    public func evaluate(on item: Item?) -> Bool {
+        var subject = Subject(paths: PathResolver(self.paths, in: item))
+        if self.planEvaluation(on: item).usesMemo { subject.memo = self.makeMemo(for: subject) }
+        return self.evaluateNode(self.root, subject)
+    }
+
+    /// The item of one evaluation.
+    private struct Subject {
+        let paths: PathResolver
+        var memo: ConditionMemo?
+    }
+
+    private func makeMemo(for subject: Subject) -> ConditionMemo {
+        let memo = ConditionMemo()
+        for case .contains(let whole, let part) in self.nodes {
+            guard let whole = self.resolve(whole, on: subject),
+                let part = self.resolve(part, on: subject)
+            else { continue }
+            memo.addSearch(for: part, in: whole.source)
+        }
+        return memo
+    }
+
+    /// Returns a stored operand with its identity, or nil for a missing or computed one.
+    private func resolve(_ operand: Operand, on subject: Subject) -> ConditionMemo.Resolved? {
+        switch operand {
+        case .path(let path):
+            subject.paths.value(at: path).map { (.item(offset: $0.range.lowerBound), $0) }
+        case .value(let index): (.placeholder(index), self.values[Int(index)])
+        case .sizeOfPath, .sizeOfValue, .truth, .invalid: nil
+        }
+    }
 
     /// Recursion is as deep as the parser let the text nest, and one level for each `AND` or `OR`
     /// of a chain: at most a few hundred.
-    private func evaluateNode(_ index: Int, _ item: Item?) -> Bool {
+    private func evaluateNode(_ index: Int, _ subject: Subject) -> Bool {
         switch self.nodes[index] {
         case .and(let left, let right):
-            return self.evaluateNode(Int(left), item) && self.evaluateNode(Int(right), item)
+            return self.evaluateNode(Int(left), subject) && self.evaluateNode(Int(right), subject)
         case .or(let left, let right):
-            return self.evaluateNode(Int(left), item) || self.evaluateNode(Int(right), item)
-        case .not(let inner): return !self.evaluateNode(Int(inner), item)
+            return self.evaluateNode(Int(left), subject) || self.evaluateNode(Int(right), subject)
+        case .not(let inner): return !self.evaluateNode(Int(inner), subject)
         case .compare(let comparator, let left, let right):
             return Self.evaluateComparison(
                 comparator,
-                left: self.evaluateOperand(left, on: item),
-                right: self.evaluateOperand(right, on: item)
+                left: self.evaluateOperand(left, on: subject),
+                right: self.evaluateOperand(right, on: subject)
             )
         case .between(let operand, let low, let high):
-            guard let value = self.evaluateOperand(operand, on: item),
-                let low = self.evaluateOperand(low, on: item),
-                let high = self.evaluateOperand(high, on: item)
+            guard let value = self.evaluateOperand(operand, on: subject),
+                let low = self.evaluateOperand(low, on: subject),
+                let high = self.evaluateOperand(high, on: subject)
             else { return false }
             return Self.evaluateComparison(.greaterOrEqual, left: value, right: low)
                 && Self.evaluateComparison(.lessOrEqual, left: value, right: high)
         case .isIn(let operand, let start, let count):
-            guard let value = self.evaluateOperand(operand, on: item) else { return false }
-            for position in Int(start)..<Int(start) + Int(count)
-            where self.evaluateOperand(self.lists[position], on: item) == value {
-                return true
+            guard let value = self.evaluateOperand(operand, on: subject) else { return false }
+            let stored = subject.memo == nil ? nil : self.resolve(operand, on: subject)
+            return self.lists[Int(start)..<Int(start) + Int(count)].contains { element in
+                if let memo = subject.memo, let stored,
+                    let other = self.resolve(element, on: subject)
+                {
+                    return memo.areEqual(stored, other)
+                }
+                return self.evaluateOperand(element, on: subject) == value
             }
-            return false
         case .isAmong(let path, let start, let count):
-            guard let value = self.paths.value(at: path, in: item) else { return false }
+            guard let value = subject.paths.value(at: path) else { return false }
             return Self.binarySearch(
                 for: value,
                 in: self.values[Int(start)..<Int(start) + Int(count)]
             )
-        case .attributeExists(let path): return self.paths.value(at: path, in: item) != nil
-        case .attributeNotExists(let path): return self.paths.value(at: path, in: item) == nil
+        case .attributeExists(let path): return subject.paths.value(at: path) != nil
+        case .attributeNotExists(let path): return subject.paths.value(at: path) == nil
         case .attributeType(let operand, let type):
-            return self.evaluateOperand(operand, on: item)?.type == type
+            return self.evaluateOperand(operand, on: subject)?.type == type
         case .beginsWith(let operand, let prefix):
-            guard let value = self.evaluateOperand(operand, on: item),
-                let prefix = self.evaluateOperand(prefix, on: item)
+            guard let value = self.evaluateOperand(operand, on: subject),
+                let prefix = self.evaluateOperand(prefix, on: subject)
             else { return false }
             return value.hasPrefix(prefix)
         case .contains(let operand, let part):
-            guard let value = self.evaluateOperand(operand, on: item),
-                let part = self.evaluateOperand(part, on: item)
+            if let memo = subject.memo, let whole = self.resolve(operand, on: subject),
+                let part = self.resolve(part, on: subject)
+            {
+                return memo.contains(part.source, in: whole)
+            }
+            guard let value = self.evaluateOperand(operand, on: subject),
+                let part = self.evaluateOperand(part, on: subject)
             else {
                 return false
             }
@@ -79,24 +119,25 @@ extension ConditionExpression {
         return false
     }
 
-    private func evaluateOperand(_ operand: Operand, on item: Item?) -> PackedValue? {
+    private func evaluateOperand(_ operand: Operand, on subject: Subject) -> PackedValue? {
         switch operand {
-        case .path(let path): self.paths.value(at: path, in: item)
+        case .path(let path): subject.paths.value(at: path)
         case .value(let index): self.values[Int(index)]
-        case .sizeOfPath(let path): Self.evaluateSize(of: self.paths.value(at: path, in: item))
-        case .sizeOfValue(let index): Self.evaluateSize(of: self.values[Int(index)])
-        case .truth(let node): PackedValue(.bool(self.evaluateNode(Int(node), item)))
+        case .sizeOfPath(let path): self.evaluateSize(of: .path(path), on: subject)
+        case .sizeOfValue(let index): self.evaluateSize(of: .value(index), on: subject)
+        case .truth(let node): PackedValue(.bool(self.evaluateNode(Int(node), subject)))
         case .invalid: preconditionFailure("an invalid condition was evaluated")
         }
     }
 
     /// The size as a number; numbers, Booleans and null have none.
-    private static func evaluateSize(of value: PackedValue?) -> PackedValue? {
-        guard let value else { return nil }
-        switch value.type {
+    private func evaluateSize(of operand: Operand, on subject: Subject) -> PackedValue? {
+        guard let stored = self.resolve(operand, on: subject) else { return nil }
+        switch stored.value.type {
         case .number, .bool, .null: return nil
         case .string, .binary, .list, .map, .stringSet, .numberSet, .binarySet:
-            return PackedValue(.number(DecimalNumber(value.size)))
+            let size = subject.memo?.size(of: stored) ?? stored.value.size
+            return PackedValue(.number(DecimalNumber(size)))
         }
     }
 

@@ -18,6 +18,7 @@ public final class ConditionExpression: Sendable {
     let values: [PackedValue]
     /// The index of the tree's root node.
     let root: Int
+    let cost: ExpressionCost
 
     init(
         nodes: [ConditionNode],
@@ -31,6 +32,12 @@ public final class ConditionExpression: Sendable {
         self.paths = paths
         self.values = values
         self.root = root
+        self.cost = ExpressionCost(
+            of: nodes,
+            lists: lists,
+            paths: paths.elements.count,
+            values: values
+        )
     }
 
     /// Parses a condition of the given `kind`.

@@ -87,21 +87,6 @@ struct DocumentPathTable: Sendable {
     func description(of path: PathReference) -> String {
         "[" + self[path].map(\.description).joined(separator: ", ") + "]"
     }
-
-    /// The value in an item that a path leads to, or nil.
-    func value(at path: PathReference, in item: Item?) -> PackedValue? {
-        guard let item, var value = item[self.rootAttribute(of: path)] else { return nil }
-        for element in self[path].dropFirst() {
-            let next: PackedValue? =
-                switch element {
-                case .name(let name): value[name]
-                case .index(let index): value[index]
-                }
-            guard let next else { return nil }
-            value = next
-        }
-        return value
-    }
 }
 
 /// How two paths of one projection or update exclude each other.

@@ -8,6 +8,8 @@ public struct ProjectionExpression: Sendable {
     /// Whether values are returned under their paths' last names, as in PartiQL responses.
     private let showsLeaves: Bool
 
+    private var isNested: Bool { self.paths.elements.count > self.order.count }
+
     init(_ unsorted: [PathReference], _ paths: DocumentPathTable, showsLeaves: Bool = false) {
         self.paths = paths
         self.showsLeaves = showsLeaves && unsorted.contains { $0.count > 1 }
@@ -92,6 +94,7 @@ extension ProjectionExpression {
         writer.beginItem()
         // Both the paths and the item's entries are sorted by name: one walk over each.
         var next = 0
+        let resolver = PathResolver(self.paths, in: self.isNested ? item : nil)
         for entry in item.entries {
             guard next < self.order.count else { break }
             while next < self.order.count, self.isPathSorted(self.order[next], before: entry) {
@@ -104,13 +107,12 @@ extension ProjectionExpression {
                 end += 1
             }
             if end == next { continue }
-            if let part = self.projectValue(entry.value, paths: next..<end, depth: 1) {
-                switch part {
-                case .whole: writer.writeEntry(entry)
-                case .tree(let value):
-                    writer.writeName(entry.name)
-                    writer.append(value)
-                }
+            switch self.projectValue(entry.value, paths: next..<end, depth: 1, using: resolver) {
+            case nil: break
+            case .whole?: writer.writeEntry(entry)
+            case let part?:
+                writer.writeName(entry.name)
+                part.write(to: &writer)
             }
             next = end
         }
@@ -123,12 +125,24 @@ extension ProjectionExpression {
 
     /// `a.b[1]` as `b[1]`.
     private func projectLeafValues(of item: Item) -> Item {
-        var leaves = AttributeMap()
+        let resolver = PathResolver(self.paths, in: item)
+        // Of several paths with one last name, the last wins.
+        var leaves: [[UInt8]: PackedValue] = [:]
         for path in self.order {
-            guard let value = self.paths.value(at: path, in: item) else { continue }
-            leaves[self.paths.leafName(of: path)] = value.unpacked()
+            guard let value = resolver.value(at: path) else { continue }
+            leaves[self.paths.leafName(of: path)] = value
         }
-        return Item(leaves)
+        var writer = PackedValueWriter()
+        writer.beginItem()
+        for (name, value) in leaves.sorted(by: { ByteComparison.isLess($0.key, $1.key) }) {
+            writer.writeName(name)
+            writer.writePackedValue(value)
+        }
+        do {
+            return try writer.endItem()
+        } catch {
+            preconditionFailure("a part of an item is wrong: \(error)")
+        }
     }
 
     private func isPathSorted(_ path: PathReference, before entry: PackedMapEntry) -> Bool {
@@ -137,12 +151,27 @@ extension ProjectionExpression {
 
     private enum ProjectedValue {
         case whole(PackedValue)
-        case tree(AttributeValue)
+        case list([ProjectedValue])
+        case map([(name: [UInt8], value: ProjectedValue)])
 
-        var unpacked: AttributeValue {
-            switch self {
-            case .whole(let value): value.unpacked()
-            case .tree(let value): value
+        func write(to writer: inout PackedValueWriter) {
+            do {
+                switch self {
+                case .whole(let value): writer.writePackedValue(value)
+                case .list(let elements):
+                    try writer.beginList()
+                    for element in elements { element.write(to: &writer) }
+                    writer.endList()
+                case .map(let entries):
+                    try writer.beginMap()
+                    for (name, value) in entries {
+                        writer.writeName(name)
+                        value.write(to: &writer)
+                    }
+                    try writer.endMap()
+                }
+            } catch {
+                preconditionFailure("a part of a value is wrong: \(error)")
             }
         }
     }
@@ -151,12 +180,15 @@ extension ProjectionExpression {
     /// any.
     ///
     /// Recursion depth is bounded by the path length.
-    private func projectValue(_ value: PackedValue, paths range: Range<Int>, depth: Int)
-        -> ProjectedValue?
-    {
+    private func projectValue(
+        _ value: PackedValue,
+        paths range: Range<Int>,
+        depth: Int,
+        using resolver: PathResolver
+    ) -> ProjectedValue? {
         if Int(self.order[range.lowerBound].count) == depth { return .whole(value) }
-        var elements: [AttributeValue] = []
-        var entries: [(name: [UInt8], value: AttributeValue)] = []
+        var elements: [ProjectedValue] = []
+        var entries: [(name: [UInt8], value: ProjectedValue)] = []
         var start = range.lowerBound
         while start < range.upperBound {
             let element = self.pathElement(at: start, depth: depth)
@@ -164,24 +196,18 @@ extension ProjectionExpression {
             while end < range.upperBound, self.pathElement(at: end, depth: depth) == element {
                 end += 1
             }
-            switch element {
-            case .index(let index):
-                if let child = value[index],
-                    let part = self.projectValue(child, paths: start..<end, depth: depth + 1)
-                {
-                    elements.append(part.unpacked)
-                }
-            case .name(let name):
-                if let child = value[name],
-                    let part = self.projectValue(child, paths: start..<end, depth: depth + 1)
-                {
-                    entries.append((name, part.unpacked))
-                }
+            let part = resolver.child(element, of: value).flatMap {
+                self.projectValue($0, paths: start..<end, depth: depth + 1, using: resolver)
+            }
+            switch (element, part) {
+            case (_, nil): break
+            case (.index, let part?): elements.append(part)
+            case (.name(let name), let part?): entries.append((name, part))
             }
             start = end
         }
-        if !elements.isEmpty { return .tree(.list(elements)) }
-        return entries.isEmpty ? nil : .tree(.map(AttributeMap(entries)))
+        if !elements.isEmpty { return .list(elements) }
+        return entries.isEmpty ? nil : .map(entries)
     }
 
     private func pathElement(at index: Int, depth: Int) -> PathElement {

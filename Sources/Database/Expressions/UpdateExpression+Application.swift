@@ -1,22 +1,24 @@
 public import DataModel
+import Primitives
 
 extension UpdateExpression {
     /// The item after the update; an item that does not exist begins with its key attributes.
     ///
-    /// Attributes that no path begins with are copied as packed bytes. Only those that a path leads
-    /// into are unpacked.
+    /// Values that no path leads into are copied as packed bytes.
     ///
     /// - Throws: DynamoDB's message for an update that does not fit the item.
     public func apply(to item: Item?, key: Item) throws(ExpressionError) -> Item {
         let base = item ?? key
         var changes: [AttributeChange] = []
         var inner: [NestedChange] = []
+        let resolver = PathResolver(self.paths, in: base)
+        var subtrahends: [UInt32: AttributeValue] = [:]
         changes.reserveCapacity(self.actions.count)
         // Every assigned value ends up in the item, so fail early if they alone are too large.
         var room = Self.valueBytesMax
         for action in self.actions {
             let path = action.path
-            let edit = try self.evaluateAction(action, on: base)
+            let edit = try self.evaluateAction(action, on: resolver, subtrahends: &subtrahends)
             room -= edit?.value?.range.count ?? 0
             guard room >= 0 else { throw Self.tooLarge }
             if path.count == 1 {
@@ -28,11 +30,11 @@ extension UpdateExpression {
             } else {
                 // Where there is no item nothing has to be taken away.
                 if item == nil, case .remove = action { continue }
-                try self.checkParentPath(of: path, in: base)
+                try self.checkParentPath(of: path, in: resolver)
                 if let edit { inner.append(NestedChange(path: path, value: edit.value)) }
             }
         }
-        if !inner.isEmpty { try self.applyNestedChanges(inner, of: base, into: &changes) }
+        if !inner.isEmpty { try self.applyNestedChanges(inner, of: resolver, into: &changes) }
         let updated = base.applying(changes)
         try self.checkRequestSize()
         // The counted size is below four times the packed size, so small items need no counting.
@@ -55,17 +57,21 @@ extension UpdateExpression {
     }
 
     /// Evaluates an action on the item before the update; nil when it changes nothing.
-    private func evaluateAction(_ action: UpdateAction, on item: Item) throws(ExpressionError)
-        -> ActionResult?
-    {
+    ///
+    /// `subtrahends` keeps the unpacked sets of `DELETE` actions, which many actions can share.
+    private func evaluateAction(
+        _ action: UpdateAction,
+        on item: PathResolver,
+        subtrahends: inout [UInt32: AttributeValue]
+    ) throws(ExpressionError) -> ActionResult? {
         switch action {
         case .set(_, let operand):
             return ActionResult(value: try self.evaluateOperand(operand, on: item))
         case .remove(let path):
-            return self.paths.value(at: path, in: item) == nil ? nil : ActionResult(value: nil)
+            return item.value(at: path) == nil ? nil : ActionResult(value: nil)
         case .add(let path, let index):
             let value = self.values[Int(index)]
-            guard let old = self.paths.value(at: path, in: item) else {
+            guard let old = item.value(at: path) else {
                 return ActionResult(value: value)
             }
             guard old.type == value.type else { throw self.incorrectType }
@@ -77,9 +83,11 @@ extension UpdateExpression {
             return ActionResult(value: old.union(value))
         case .delete(let path, let index):
             let value = self.values[Int(index)]
-            guard let old = self.paths.value(at: path, in: item) else { return nil }
+            guard let old = item.value(at: path) else { return nil }
             guard old.type == value.type else { throw self.incorrectType }
-            return ActionResult(value: old.subtracting(value))
+            let members = subtrahends[index] ?? value.unpacked()
+            if self.actions.count > 1 { subtrahends[index] = members }
+            return ActionResult(value: old.subtracting(members))
         case .invalid: preconditionFailure("an invalid update was applied")
         }
     }
@@ -109,20 +117,20 @@ extension UpdateExpression {
     }
 
     /// Evaluates an operand; recursion is bounded by the parser's depth.
-    private func evaluateOperand(_ index: UInt16, on item: Item) throws(ExpressionError)
+    private func evaluateOperand(_ index: UInt16, on item: PathResolver) throws(ExpressionError)
         -> PackedValue
     {
         switch self.operands[Int(index)] {
         case .value(let index): return self.values[Int(index)]
         case .path(let path):
-            guard let value = self.paths.value(at: path, in: item) else {
+            guard let value = item.value(at: path) else {
                 throw ExpressionError(
                     "The provided expression refers to an attribute that does not exist in the item"
                 )
             }
             return value
         case .ifNotExists(let path, let other):
-            if let value = self.paths.value(at: path, in: item) { return value }
+            if let value = item.value(at: path) { return value }
             return try self.evaluateOperand(other, on: item)
         case .listAppend(let first, let second):
             let head = try self.evaluateOperand(first, on: item)
@@ -154,7 +162,7 @@ extension UpdateExpression {
         _ arithmetic: ArithmeticOperation,
         left first: UInt16,
         right second: UInt16,
-        on item: Item
+        on item: PathResolver
     ) throws(ExpressionError) -> PackedValue {
         let left = try self.evaluateOperand(first, on: item)
         let right = try self.evaluateOperand(second, on: item)
@@ -165,10 +173,12 @@ extension UpdateExpression {
     // MARK: Paths into attributes
 
     /// Rejects a path whose parent is not the map or list that its last element requires.
-    private func checkParentPath(of path: PathReference, in item: Item) throws(ExpressionError) {
+    private func checkParentPath(of path: PathReference, in item: PathResolver)
+        throws(ExpressionError)
+    {
         var parent = path
         parent.count -= 1
-        let type = self.paths.value(at: parent, in: item)?.type
+        let type = item.value(at: parent)?.type
         let fits =
             switch self.paths.elements[path.range.upperBound - 1] {
             case .name: type == .map
@@ -187,40 +197,91 @@ extension UpdateExpression {
     }
 
     /// Applies changes inside attributes, and adds the attributes as a whole to `changes`.
-    ///
-    /// Values are put first, in ascending order of their paths, so that those beyond a list's end
-    /// are appended in the order of their indexes; then what goes away is removed in descending
-    /// order, so that every index still counts from the list's original beginning.
     private func applyNestedChanges(
         _ inner: [NestedChange],
-        of item: Item,
+        of item: PathResolver,
         into changes: inout [AttributeChange]
     ) throws(ExpressionError) {
-        let ascending = inner.sorted { self.paths.isLess($0.path, $1.path) }
-        var start = 0
-        while start < ascending.count {
-            let name = self.paths.rootAttribute(of: ascending[start].path)
-            var end = start + 1
-            while end < ascending.count,
-                self.paths.rootAttribute(of: ascending[end].path) == name
-            {
-                end += 1
+        for change in inner {
+            guard let value = change.value else { continue }
+            guard value.depth + Int(change.path.count) - 1 <= ItemLimits.nestingMax else {
+                throw ExpressionError("Nesting Levels have exceeded supported limits")
             }
-            guard var tree = item[name]?.unpacked() else {
+        }
+        var rest = inner.sorted { self.paths.isLess($0.path, $1.path) }[...]
+        while var root = rest.first?.path {
+            root.count = 1
+            guard let old = item.value(at: root) else {
                 preconditionFailure("the path's parent was checked")
             }
-            for change in ascending[start..<end] {
-                guard let value = change.value else { continue }
-                guard value.depth + Int(change.path.count) - 1 <= ItemLimits.nestingMax else {
-                    throw ExpressionError("Nesting Levels have exceeded supported limits")
+            var writer = PackedValueWriter(reserving: old.range.count + 64)
+            self.rewrite(old, with: self.takeGroup(from: &rest, depth: 0), depth: 1, to: &writer)
+            let name = self.paths.rootAttribute(of: root)
+            changes.append(AttributeChange(name: name, value: writer.finishValue()))
+        }
+    }
+
+    private func pathElement(of change: NestedChange, depth: Int) -> PathElement {
+        self.paths.elements[Int(change.path.start) + depth]
+    }
+
+    /// Removes and returns the leading changes whose paths have the same element at `depth`.
+    private func takeGroup(from changes: inout ArraySlice<NestedChange>, depth: Int)
+        -> ArraySlice<NestedChange>
+    {
+        let element = self.pathElement(of: changes[changes.startIndex], depth: depth)
+        let group = changes.prefix { self.pathElement(of: $0, depth: depth) == element }
+        changes = changes.dropFirst(group.count)
+        return group
+    }
+
+    /// Writes a list or map with sorted changes applied, in one pass over its members.
+    ///
+    /// The first `depth` elements of every path lead to `container`. Indexes count in the original
+    /// list, and values beyond its end are appended in the order of their indexes.
+    private func rewrite(
+        _ container: PackedValue,
+        with changes: ArraySlice<NestedChange>,
+        depth: Int,
+        to writer: inout PackedValueWriter
+    ) {
+        var rest = changes
+        var next: PathElement? = self.pathElement(of: rest[rest.startIndex], depth: depth)
+        // Writes the member that the next changes name; `old` is its value, if it exists.
+        func writeChangedMember(_ old: PackedValue?) {
+            let group = self.takeGroup(from: &rest, depth: depth)
+            let (element, first) = (next, group[group.startIndex])
+            next = rest.first.map { self.pathElement(of: $0, depth: depth) }
+            let isLeaf = Int(first.path.count) == depth + 1
+            if isLeaf, first.value == nil { return }
+            if case .name(let name)? = element { writer.writeName(name) }
+            if isLeaf, let value = first.value { return writer.writePackedValue(value) }
+            guard let old else { preconditionFailure("the path's parent was checked") }
+            self.rewrite(old, with: group, depth: depth + 1, to: &writer)
+        }
+        do {
+            if container.type == .list { try writer.beginList() } else { try writer.beginMap() }
+            for (position, element) in container.elements.enumerated() {
+                if case .index(position)? = next {
+                    writeChangedMember(element)
+                } else {
+                    writer.writePackedValue(element)
                 }
-                tree.setValue(value.unpacked(), at: self.paths[change.path].dropFirst())
             }
-            for change in ascending[start..<end].reversed() where change.value == nil {
-                tree.setValue(nil, at: self.paths[change.path].dropFirst())
+            for entry in container.entries {
+                while case .name(let name)? = next, entry.compareName(name) == .less {
+                    writeChangedMember(nil)
+                }
+                if case .name(let name)? = next, entry.isNamed(name) {
+                    writeChangedMember(entry.value)
+                } else {
+                    writer.writeEntry(entry)
+                }
             }
-            changes.append(AttributeChange(name: name, value: PackedValue(tree)))
-            start = end
+            while next != nil { writeChangedMember(nil) }
+            if container.type == .list { writer.endList() } else { try writer.endMap() }
+        } catch {
+            preconditionFailure("an updated value is wrong: \(error)")
         }
     }
 }
@@ -285,39 +346,6 @@ extension PackedValueWriter {
     }
 }
 
-extension AttributeValue {
-    /// Sets the value at a path, or removes it if `value` is nil.
-    ///
-    /// The caller has checked that the parent exists. An index beyond the end of a list appends.
-    fileprivate mutating func setValue(_ value: AttributeValue?, at path: ArraySlice<PathElement>) {
-        guard let element = path.first else {
-            preconditionFailure("an attribute as a whole is not changed here")
-        }
-        let rest = path.dropFirst()
-        switch (self, element) {
-        case (.map(var map), .name(let name)):
-            self = .null
-            if rest.isEmpty {
-                map[name] = value
-            } else {
-                map[name]?.setValue(value, at: rest)
-            }
-            self = .map(map)
-        case (.list(var list), .index(let index)):
-            self = .null
-            if !rest.isEmpty {
-                list[index].setValue(value, at: rest)
-            } else if let value {
-                if index < list.count { list[index] = value } else { list.append(value) }
-            } else {
-                list.remove(at: index)
-            }
-            self = .list(list)
-        case (_, .name), (_, .index): preconditionFailure("the path's parent was checked")
-        }
-    }
-}
-
 extension PackedValue {
     /// A list with the elements of another list after its own.
     fileprivate func appending(_ other: PackedValue) -> PackedValue {
@@ -327,8 +355,8 @@ extension PackedValue {
         } catch {
             preconditionFailure("one list cannot be too deep: \(error)")
         }
-        for element in self.elements { writer.writePackedValue(element) }
-        for element in other.elements { writer.writePackedValue(element) }
+        writer.writeElements(of: self)
+        writer.writeElements(of: other)
         writer.endList()
         return writer.finishValue()
     }
@@ -344,8 +372,8 @@ extension PackedValue {
     }
 
     /// The members of a set that another set of its type lacks; nil when there are none.
-    fileprivate func subtracting(_ other: PackedValue) -> PackedValue? {
-        switch (self.unpacked(), other.unpacked()) {
+    fileprivate func subtracting(_ other: AttributeValue) -> PackedValue? {
+        switch (self.unpacked(), other) {
         case (.stringSet(let left), .stringSet(let right)):
             sortedDifference(left, minus: right, by: ByteComparison.isLess).map {
                 PackedValue(.stringSet($0))
@@ -367,11 +395,9 @@ private func sortedDifference<Element>(
     minus two: [Element],
     by isLess: (Element, Element) -> Bool
 ) -> [Element]? {
-    var kept: [Element] = []
-    var next = 0
-    for element in one {
-        while next < two.count, isLess(two[next], element) { next += 1 }
-        if next == two.count || isLess(element, two[next]) { kept.append(element) }
+    let kept = one.filter { element in
+        let next = two.indices.binarySearchFirst { !isLess(two[$0], element) }
+        return next == two.count || isLess(element, two[next])
     }
     return kept.isEmpty ? nil : kept
 }

@@ -13,10 +13,15 @@ public enum NodeLimits {
     static let searchResultBytes = 16 << 20
     /// The item bytes in a BatchGetItem response; the remaining keys are returned as unprocessed.
     static let batchBytes = 16 << 20
-    /// The JSON bytes in a BatchGetItem response.
+    /// The JSON bytes in a TransactGetItems response.
     ///
     /// JSON can be sixty times the item size: `1e125` counts as two bytes.
-    static let batchTextBytes = 32 << 20
+    static let transactionTextBytes = 32 << 20
+    /// The bytes by which the JSON of a BatchGetItem response may exceed the size of its items.
+    ///
+    /// Encoding takes time for each value, and each adds about eight bytes. The limit leaves room
+    /// for 16 MB of binaries in Base64.
+    static let batchExtraTextBytes = 8 << 20
     static let textBytesPerByteMax = 70
     /// The bytes that a partition reads at a time for a BatchGetItem.
     static let batchReadBytes = 1 << 20

@@ -124,12 +124,14 @@ private struct PageReader {
     var page = RangeReadPage()
     var failure: StoreError?
     private var records = 0
+    private var work: PageWorkBudget
     private let id: PartitionID
     private let schema: KeySchema
     private let store: any Store
 
     init(_ read: RangeRead, _ id: PartitionID, _ schema: KeySchema, _ store: any Store) {
         self.read = read
+        self.work = PageWorkBudget(filter: read.filter, projection: read.projection)
         self.id = id
         self.schema = schema
         self.store = store
@@ -160,7 +162,7 @@ private struct PageReader {
         guard
             self.page.scannedCount >= self.read.itemsMax
                 || self.page.scannedBytes >= self.read.bytesMax
-                || self.records >= self.read.recordsMax
+                || self.records >= self.read.recordsMax || self.work.isExhausted
         else { return true }
         self.page.end = .limit
         self.page.last = PartitionStoreKeys.extractItemKey(from: key)
@@ -172,6 +174,7 @@ private struct PageReader {
         if self.read.fetchesItems { item = try self.fetchBaseItem(of: item) }
         self.page.scannedCount += 1
         self.page.scannedBytes += size
+        self.work.charge(for: item)
         if let filter = self.read.filter, !filter.evaluate(on: item) { return }
         self.page.count += 1
         if let origin = ItemRecord.decodeOrigin(from: value) { self.page.origins.append(origin) }

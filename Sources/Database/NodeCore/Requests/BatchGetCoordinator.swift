@@ -93,9 +93,12 @@ struct BatchGetCoordinator {
         self.parts[index].readCount = min(part.readCount + images.count, part.positions.count)
     }
 
+    /// Whether there is a response, which is expensive to build.
+    var isFinished: Bool { self.isOutdated || self.parts.allSatisfy { $0.state == .done } }
+
     var response: OperationOutcome? {
+        guard self.isFinished else { return nil }
         if self.isOutdated { return .notLeader(hint: nil) }
-        guard self.parts.allSatisfy({ $0.state == .done }) else { return nil }
         guard self.parts.contains(where: { $0.readCount > 0 }) else {
             if let throttle { return .failure(ServiceError(throttle)) }
             return .failure(self.hasLostTable ? .requestedResourceNotFound : .internalServer)
@@ -110,7 +113,10 @@ struct BatchGetCoordinator {
         var unprocessed: [BatchGetTableKeys] = []
         var consumed: [ConsumedCapacity] = []
         var bytes = 0
-        var text = ResponseSizeBudget(itemBytes: self.bytes)
+        var text = ResponseSizeBudget(
+            itemBytes: self.bytes,
+            textBytesMax: NodeLimits.batchExtraTextBytes
+        )
         for (index, share) in self.request.tables.enumerated() {
             var items: [Item] = []
             var left: [Item] = []
@@ -122,7 +128,7 @@ struct BatchGetCoordinator {
                 let size = found?.size ?? 0
                 let shown = found.map { self.plans[index].projection?.apply(to: $0) ?? $0 }
                 guard !unread.contains(position), bytes + size <= NodeLimits.batchBytes,
-                    text.reserveSpace(for: shown)
+                    text.reserveSpace(for: shown, freeBytes: size)
                 else {
                     left.append(share.keys[position])
                     continue

@@ -113,6 +113,7 @@ enum RequestCoordinator {
         switch self {
         case .recovery(let recovery): recovery.isFinished
         case .search(let search): search.isFinished
+        case .batchGet(let batch): batch.isFinished
         default: self.response != nil
         }
     }

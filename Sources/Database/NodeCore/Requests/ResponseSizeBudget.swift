@@ -6,16 +6,19 @@ struct ResponseSizeBudget {
     /// The bytes left, or nil if the items are too small to reach the limit.
     private var bytesLeft: Int?
 
-    init(itemBytes: Int) {
-        let isLong = itemBytes * NodeLimits.textBytesPerByteMax > NodeLimits.batchTextBytes
-        self.bytesLeft = isLong ? NodeLimits.batchTextBytes : nil
+    /// Limits the JSON of items of `itemBytes` in total to `textBytesMax`.
+    init(itemBytes: Int, textBytesMax: Int) {
+        let isLong = itemBytes * NodeLimits.textBytesPerByteMax > textBytesMax
+        self.bytesLeft = isLong ? textBytesMax : nil
     }
 
-    /// Charges an item and returns whether it fits; the first item over the limit still does.
-    mutating func reserveSpace(for item: Item?) -> Bool {
+    /// Charges an item's JSON beyond `freeBytes`, and returns whether it fits.
+    ///
+    /// The first item over the limit still does.
+    mutating func reserveSpace(for item: Item?, freeBytes: Int = 0) -> Bool {
         guard let left = self.bytesLeft, let item else { return true }
         guard left > 0 else { return false }
-        self.bytesLeft = left - ResponseEncoder.encode(item).count
+        self.bytesLeft = left - max(0, ResponseEncoder.encode(item).count - freeBytes)
         return true
     }
 }

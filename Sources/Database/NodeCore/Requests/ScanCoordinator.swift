@@ -52,6 +52,7 @@ struct ScanCoordinator {
     private var bytes = 0
     /// Whether a partition returned a full page, which ends this page regardless of its size.
     private var isFull = false
+    private var work: PageWorkBudget
     private var failure: ServiceError?
 
     /// Starts at the beginning of `keys`, or after the storage key `after`.
@@ -65,6 +66,7 @@ struct ScanCoordinator {
     ) {
         self.origin = origin
         self.plan = plan
+        self.work = PageWorkBudget(filter: plan.filter, projection: plan.projection)
         self.target = target
         self.deadline = deadline
         self.after = after
@@ -86,7 +88,7 @@ struct ScanCoordinator {
 
     private var isComplete: Bool {
         self.isDone || self.isFull || self.scannedCount >= self.itemsMax
-            || self.bytes >= NodeLimits.pageBytes
+            || self.bytes >= NodeLimits.pageBytes || self.work.isExhausted
     }
 
     mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
@@ -167,12 +169,15 @@ struct ScanCoordinator {
             }
             return false
         }
-        self.addScannedItems(images)
-        self.bytes += bytes
-        if let last = images.last, let key = self.target.storageKey(of: Item(trusted: last)) {
+        let added = images.prefix(self.addScannedItems(images))
+        let isCutShort = added.count < images.count
+        self.bytes += isCutShort ? added.reduce(0) { $0 + Item(trusted: $1).size } : bytes
+        if let last = added.last, let key = self.target.storageKey(of: Item(trusted: last)) {
             self.after = key.bytes
         }
-        if let next {
+        if isCutShort {
+            self.isFull = true
+        } else if let next {
             self.after = next
             self.isFull = true
         } else if let remaining = self.remaining {
@@ -184,9 +189,12 @@ struct ScanCoordinator {
         return true
     }
 
-    private mutating func addScannedItems(_ images: [[UInt8]]) {
-        for image in images {
+    /// Filters and projects items until the work budget is exhausted, and returns their number.
+    private mutating func addScannedItems(_ images: [[UInt8]]) -> Int {
+        for (position, image) in images.enumerated() {
+            guard !self.work.isExhausted else { return position }
             let item = Item(trusted: image)
+            self.work.charge(for: item)
             self.scannedCount += 1
             guard self.plan.filter?.evaluate(on: item) ?? true else { continue }
             self.count += 1
@@ -194,6 +202,7 @@ struct ScanCoordinator {
                 self.items.append(self.plan.projection?.apply(to: item) ?? item)
             }
         }
+        return images.count
     }
 
     /// The minimum charge for an empty page; the partitions charge all other pages.

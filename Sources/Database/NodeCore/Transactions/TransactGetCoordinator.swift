@@ -189,7 +189,10 @@ struct TransactGetCoordinator {
             let part = projection.apply(to: item)
             return part.isEmpty ? nil : part
         }
-        var text = ResponseSizeBudget(itemBytes: bytes)
+        var text = ResponseSizeBudget(
+            itemBytes: bytes,
+            textBytesMax: NodeLimits.transactionTextBytes
+        )
         guard shown.allSatisfy({ text.reserveSpace(for: $0) }) else {
             return .failure(Self.oversized)
         }
