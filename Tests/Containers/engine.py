@@ -70,8 +70,9 @@ class Container:
         return "http://" + podman("port", self.name, str(port))
 
 
-def dashboard_link(read_log):
-    return wait_until(lambda: re.findall(r"http://\S+\?token=\S+", read_log()))[-1]
+def dashboard_link(output):
+    """The link in the output of `atoll status --link`."""
+    return re.search(r"http://\S+\?token=\S+", output)[0]
 
 
 def send(url, method="GET", body=None, **headers):

@@ -28,7 +28,8 @@ def test_published_ports_serve_data_faults_and_the_dashboard(line):
     url, api = container.url(), container.url(8090)
     container.ready().shell("cd / && atoll fault kill us-east-1")
     assert container.is_healthy()
-    token = dashboard_link(container.log).partition("token=")[2]
+    token = dashboard_link(container.shell("atoll status --link")).partition("token=")[2]
+    assert token not in container.log()
     status, page = send(f"{api}/?token={token}")
     assert status == 200 and "<html" in page
 
@@ -126,5 +127,5 @@ def test_the_wrapper_script_runs_a_cluster(monkeypatch):
     output = run(script, "up", "two-small", "--detach").stdout
     write_item("http://127.0.0.1:8000")
     assert "items" in run(script, "tables").stdout
-    assert "token=" in output
-    assert send(dashboard_link(lambda: output))[0] == 200
+    assert "token=" not in output
+    assert send(dashboard_link(run(script, "status", "--link").stdout))[0] == 200

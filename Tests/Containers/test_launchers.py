@@ -40,9 +40,9 @@ def hits(region):
 
 def test_the_compose_file_of_the_manual(compose, tmp_path):
     (tmp_path / "compose.yaml").write_text(manual_block("yaml"))
-    up, atoll_log, fault, app_log, heal, down = manual_block("sh").splitlines()
+    up, link, fault, app_log, heal, down = manual_block("sh").splitlines()
     compose(up)
-    status, page = send(dashboard_link(lambda: compose(atoll_log)))
+    status, page = send(dashboard_link(compose(link)))
     assert status == 200 and "<html" in page
     wait_until(lambda: compose(app_log).count('"hits"') >= 3)
     wait_until(lambda: replica_statuses() == {"ACTIVE"})

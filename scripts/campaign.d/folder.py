@@ -34,7 +34,7 @@ class Folder:
         text = json.dumps(tasks, indent=1) + "\n"
         folder = cls(path or pathlib.Path(
             os.environ.get("ATOLL_DIR", ".atoll"), "campaigns", digest(text.encode())[:12]))
-        folder.path.mkdir(parents=True, exist_ok=True)
+        folder.path.mkdir(0o700, parents=True, exist_ok=True)
         names = set(os.listdir(folder.path))
         # Results without their tasks would count for a binary that never ran.
         if names and not ("lock" in names and ("tasks.json" in names or names <= HALF_MADE)):

@@ -75,6 +75,10 @@ public struct DaxMessageFramer {
         guard self.hasHandshake || zip(bytes, Self.magic).allSatisfy({ $0 == $1 }) else {
             throw .malformed
         }
+        // A web page can send the string as an HTTP method, but no control byte after it. A client
+        // continues with the number of its layer, whose encoding is below a space.
+        let next = self.hasHandshake ? nil : bytes.dropFirst(Self.magic.count).first
+        guard next ?? 0 < UInt8(ascii: " ") else { throw .malformed }
         var cursor = CBORCursor(bytes)
         cursor.offset = self.offset
         var isComplete = try self.scanner.scanToEndOfItems(&cursor)

@@ -1,26 +1,35 @@
-/// Detects requests that a web page sends to a loopback port.
+/// Detects requests that a web page sends.
 extension HTTPRequest {
     /// Whether the request has a browser's origin headers, which browsers always send with a body.
     public var isFromBrowser: Bool { !self.origin.isEmpty || !self.fetchSite.isEmpty }
+
+    public var isGetOrHead: Bool { self.method == .get || self.method == .head }
 
     /// Whether `Host` names loopback, on any port because ports may be forwarded.
     ///
     /// A page that uses DNS rebinding sends its own host name instead.
     public func hasLoopbackHost(_ bytes: [UInt8]) -> Bool {
-        guard self.hasHost else { return true }
-        let host = bytes[self.host]
-        let end =
-            host.first == UInt8(ascii: "[")
-            ? host.firstIndex(of: UInt8(ascii: "]")).map { $0 + 1 }
-            : host.firstIndex(of: UInt8(ascii: ":"))
-        let name = host.startIndex..<(end ?? host.endIndex)
-        return HTTPSyntax.equalsIgnoringCase(bytes, name, "127.0.0.1")
-            || HTTPSyntax.equalsIgnoringCase(bytes, name, "localhost")
-            || HTTPSyntax.equalsIgnoringCase(bytes, name, "[::1]")
+        !self.hasHost || HTTPAuthority.isLoopback(bytes[self.host])
     }
 
-    /// Whether a web page may have sent the request directly, without a gateway.
-    public func mayBeFromBrowser(_ bytes: [UInt8]) -> Bool {
-        !self.isRelayed && (self.isFromBrowser || !self.hasLoopbackHost(bytes))
+    /// Who may have sent the request. An SDK's POST takes only the first line.
+    @inline(__always)
+    public func sender(_ bytes: @autoclosure () -> [UInt8]) -> RequestSender {
+        guard self.isFromBrowser || self.isGetOrHead else { return .program }
+        return self.senderEvidence(bytes()).sender()
+    }
+
+    public func senderEvidence(_ bytes: [UInt8]) -> RequestSenderEvidence {
+        var evidence = RequestSenderEvidence()
+        evidence.isGetOrHead = self.isGetOrHead
+        if self.hasHost { evidence.host = bytes[self.host] }
+        evidence.origin = bytes[self.origin]
+        evidence.fetchSite = bytes[self.fetchSite]
+        evidence.fetchMode = bytes[self.fetchMode]
+        evidence.hasAccept = self.hasAccept
+        evidence.hasAcceptEncoding = self.hasAcceptEncoding
+        evidence.hasAuthorization = !self.authorization.isEmpty
+        evidence.isAdmitted = self.isAdmitted
+        return evidence
     }
 }

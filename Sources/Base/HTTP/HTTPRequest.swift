@@ -42,8 +42,11 @@ public struct HTTPRequest: Equatable, Sendable {
     /// `Sec-Fetch-Site` and `Sec-Fetch-Mode`, which describe the page behind a browser's request.
     public var fetchSite = 0..<0
     public var fetchMode = 0..<0
-    /// `Via`, which proxies add, and which no page can have a browser send.
-    public var isRelayed = false
+    /// Whether `Accept` is present, and whether `Accept-Encoding` has a value.
+    public var hasAccept = false
+    public var hasAcceptEncoding = false
+    /// Whether `Via` is ``RequestSender/admittedVia``.
+    public var isAdmitted = false
     /// `x-atoll-control: 1`: a browser's form cannot send it.
     public var isControl = false
     /// `x-atoll-token`: a secret known only to pages that this server served.

@@ -153,7 +153,11 @@ struct RequestHeadParser: Sendable {
             }
             self.expectsContinue = true
         case 3 where HTTPSyntax.equalsIgnoringCase(bytes, name, "via"):
-            self.request.isRelayed = true
+            if bytes[value].elementsEqual(RequestSender.admittedVia.utf8) {
+                self.request.isAdmitted = true
+            }
+        case 6 where HTTPSyntax.equalsIgnoringCase(bytes, name, "accept"):
+            self.request.hasAccept = true
         case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-type"):
             self.request.contentType = value
         case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-amz-target"):
@@ -175,6 +179,7 @@ struct RequestHeadParser: Sendable {
             // `identity` is all that SDKs ask for, and as good as nothing.
             let isIdentity = HTTPSyntax.equalsIgnoringCase(bytes, value, "identity")
             self.request.acceptEncoding = isIdentity ? 0..<0 : value
+            if !value.isEmpty { self.request.hasAcceptEncoding = true }
         case 16 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-encoding"):
             self.request.contentEncoding = value
         default: break

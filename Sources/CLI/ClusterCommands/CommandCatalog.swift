@@ -174,6 +174,7 @@ public enum CommandCatalog {
         status: show regions, nodes, tables, leaders and active faults
         --partitions: add one line per partition and region
         --ready: only check that the cluster accepts faults, as a health check
+        --link: only print the dashboard's link, with the token that a container needs
         \(clusterAndJSON)
         $ atoll status # an overview of the cluster
         $ atoll status --partitions # the leader of each partition

@@ -72,7 +72,11 @@ public enum ExploreCommand {
         }
         let folder = command.optionValue("--output") ?? self.defaultFolder
         do throws(FileError) {
-            try Files.createDirectory(folder)
+            if command.hasOption("--output") {
+                try Files.createDirectory(folder)
+            } else {
+                try Files.createPrivateDirectory(folder)
+            }
         } catch {
             let option = command.hasOption("--output") ? "." : ": --output FOLDER"
             throw UsageError(error.description, hint: "Choose another folder" + option)

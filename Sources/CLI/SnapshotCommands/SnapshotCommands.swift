@@ -98,10 +98,6 @@ public struct SnapshotCommands {
             named: self.command.optionValue("--cluster")
         )
         try self.store.createDirectories()
-        // If the cluster's files are private, their copies must be private too.
-        let topology = ClusterDirectory(cluster: cluster.name).topologyFile
-        let running = try? Topology.load(nameOrPath: topology, defaultName: "atoll")
-        if running?.security.inside == .closed { umask(0o077) }
         guard access(Files.parentDirectory(of: file.path), W_OK) == 0 else {
             throw ClusterError(file: FileError("write", file.path))
         }

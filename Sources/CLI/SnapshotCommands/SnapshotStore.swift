@@ -66,6 +66,7 @@ struct SnapshotStore {
     }
 
     func createDirectories() throws(ClusterError) {
+        try convertingToClusterError { try Files.createPrivateDirectory(self.path) }
         try convertingToClusterError { try Files.createDirectory(self.copies) }
     }
 

@@ -12,7 +12,7 @@ final class TarWriter {
     private let createdAt = time(nil)
 
     init(path: String) throws(FileError) {
-        let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
+        let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw FileError("write", path) }
         (self.path, self.file) = (path, file)
     }

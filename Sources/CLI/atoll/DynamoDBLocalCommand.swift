@@ -16,7 +16,7 @@ struct DynamoDBLocalCommand {
         -inMemory: discard the data on exit
         -dbPath FOLDER: keep the data in FOLDER/.atoll (default: the current directory)
         -sharedDb: all access keys and regions see the same tables
-        -cors ORIGINS: the web origins that may send requests, comma-separated (default *)
+        -cors ORIGINS: the web origins that may call it, comma-separated (default localhost)
         -delayTransientStatuses: keep tables and indexes in statuses such as CREATING for 2s
         -optimizeDbBeforeStartup: compact the data first; needs -dbPath
         -disableTelemetry: no effect; Atoll sends no telemetry

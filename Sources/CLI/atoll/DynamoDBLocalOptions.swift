@@ -45,7 +45,7 @@ struct DynamoDBLocalOptions {
             ?? ContainerEnvironment.defaultAPIAddress(for: command)
         self.apiPort = try command.parsePort("--api-port")
         self.folder = command.optionValue("-dbPath")
-        self.origins = command.optionValue("-cors") ?? "*"
+        self.origins = command.optionValue("-cors") ?? CORSPolicy.loopback
         self.isInMemory = command.hasOption("-inMemory")
         self.emulator = try command.parseEmulator()
         // moto separates regions, but not access keys.
@@ -127,11 +127,7 @@ struct DynamoDBLocalOptions {
 
     /// The lines of the banner that explain these options and any difference from DynamoDB Local.
     var notes: [String] {
-        var notes = [
-            self.origins == "*"
-                ? "CORS: any web page can read and write this data; -cors restricts that"
-                : "CORS: \(self.origins)"
-        ]
+        var notes: [String] = []
         if !self.isShared {
             notes.append("each access key and region has its own tables; -sharedDb shares them")
         }

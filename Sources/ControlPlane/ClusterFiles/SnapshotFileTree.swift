@@ -95,7 +95,7 @@ public enum SnapshotFileTree {
         bytes: Int,
         read: (UnsafeMutableRawPointer, Int) -> Int
     ) throws(FileError) -> Bool {
-        let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
+        let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw FileError("write", path) }
         defer { close(file) }
         let chunk = UnsafeMutableRawPointer.allocate(byteCount: self.chunkBytes, alignment: 16)

@@ -28,7 +28,7 @@ public struct CrossOriginGuard: Sendable {
             return .error(421, "\(host) is not a loopback host name; use 127.0.0.1")
         }
         if let rejection = Self.checkOrigin(of: request, bytes: bytes) { return rejection }
-        guard request.method != .get, request.method != .head else { return nil }
+        guard !request.isGetOrHead else { return nil }
         guard request.isControl else { return Self.missingControlHeader }
         let token = String(decoding: bytes[request.token], as: UTF8.self)
         guard request.origin.isEmpty || token == self.token else {
@@ -39,18 +39,7 @@ public struct CrossOriginGuard: Sendable {
 
     /// Returns the error for a request that a page of another origin has sent.
     static func checkOrigin(of request: HTTPRequest, bytes: [UInt8]) -> ControlResponse? {
-        let host = String(decoding: bytes[request.host], as: UTF8.self)
-        let origin = String(decoding: bytes[request.origin], as: UTF8.self)
-        guard origin.isEmpty || origin == "http://" + host else {
-            return .error(403, "cross-origin requests from \(origin) are not allowed")
-        }
-        // Such a request has no origin, and would occupy a stream that its sender cannot read.
-        guard
-            bytes[request.fetchMode] != Array("no-cors".utf8)[...]
-                || bytes[request.fetchSite] == Array("same-origin".utf8)[...]
-        else {
-            return .error(403, "cross-site requests are not allowed")
-        }
-        return nil
+        // Both callers have ruled out DNS rebinding, by the host name or by a token.
+        request.senderEvidence(bytes).sender(trustsAnyHost: true).rejection.map { .error(403, $0) }
     }
 }

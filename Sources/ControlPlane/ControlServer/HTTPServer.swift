@@ -63,17 +63,6 @@ public enum ServerResponse {
     case service(ServiceReply)
     /// An event stream, which lasts until the client disconnects.
     case events((EventStream) -> Void)
-
-    private static let warningsMax = 8
-
-    /// Adds a header for each of the first warnings, which must not contain line breaks.
-    public func addingWarnings(_ warnings: [String]) -> Self {
-        guard case .control(var response) = self else { return self }
-        for warning in warnings.prefix(Self.warningsMax) {
-            response.fields += "\r\nx-atoll-warning: \(warning)"
-        }
-        return .control(response)
-    }
 }
 
 /// A small HTTP server for the control API and the dashboard, on loopback by default.
@@ -190,7 +179,7 @@ public enum ServerResponse {
     private func checkLocalRequest(_ request: HTTPRequest, bytes: [UInt8], on tcp: TCPConnection)
         -> ControlResponse?
     {
-        guard request.method == .get || request.method == .head || tcp.caller != .other else {
+        guard request.isGetOrHead || tcp.caller != .other else {
             return .error(403, "only the user who started this cluster may change it")
         }
         return self.crossOriginGuard.checkRequest(request, bytes: bytes)
@@ -249,7 +238,7 @@ public enum ServerResponse {
         return ControlRequest(
             request.method,
             PercentCoding.decoded(bytes[request.path]),
-            query: query.filter { !isRemote || $0.name != "token" },
+            query: query.filter { $0.name != "token" },
             body: Array(bytes[request.body]),
             isRemote: isRemote,
             isClientWaiting: isWanted

@@ -8,15 +8,18 @@ struct OpenAPIGenerator {
     /// The name of each schema, by the qualified name of its Swift type.
     private var names: [String: String] = [:]
     private var variants: [String: [TaggedUnionVariant]] = [:]
+    /// The types that allow no further properties: those of requests, unless a response has them.
+    private var closedTypes: Set<String> = []
 
     private static let overview = """
-        Observes a running Atoll cluster and injects faults. Fields are only ever added, so ignore \
-        unknown ones. Callers off loopback need `atoll up --api-listen ADDRESS` and the token. \
+        Observes a running Atoll cluster and injects faults. Responses may gain fields, so ignore \
+        unknown ones. A request with an unknown field or query parameter gets status 400. \
+        Callers off loopback need `atoll up --api-listen ADDRESS` and the token. \
         They cannot use operations marked `x-loopback-only` or the internal \
         `/v1/service`. Requests from other web origins are rejected.
         """
     private static let errors: KeyValuePairs = [
-        "400": "A parameter or the body is invalid.",
+        "400": "A parameter or a field is unknown or invalid.",
         "401": "The caller is off loopback and has no valid token.",
         "403": "The control header is missing, or this caller or web origin is not allowed.",
         "404": "The request names something that does not exist.",
@@ -40,6 +43,9 @@ struct OpenAPIGenerator {
         for route in routes where !route.request.variants.isEmpty {
             generator.variants[String(reflecting: route.request)] = route.request.variants
         }
+        let requestTypes = routes.flatMap { Self.objectTypes(in: JSONTypeSchema(of: $0.request)) }
+        let responseTypes = routes.flatMap { Self.objectTypes(in: JSONTypeSchema(of: $0.response)) }
+        generator.closedTypes = Set(requestTypes).subtracting(responseTypes)
         var paths: JSONValue = [:]
         for route in routes {
             var item = paths[route.path] ?? [:]
@@ -135,6 +141,16 @@ struct OpenAPIGenerator {
 
     // MARK: Schemas
 
+    private static func objectTypes(in shape: JSONTypeSchema) -> [String] {
+        switch shape {
+        case .object(let type, let members):
+            [type] + members.flatMap { self.objectTypes(in: $0.shape) }
+        case .array(let inner), .dictionary(let inner), .nullable(let inner):
+            self.objectTypes(in: inner)
+        case .any, .boolean, .number, .string, .integer, .choice: []
+        }
+    }
+
     private mutating func makeSchema(_ shape: JSONTypeSchema) -> JSONValue {
         switch shape {
         case .any: [:]
@@ -166,9 +182,12 @@ struct OpenAPIGenerator {
             }
             while self.names.values.contains(name) { name += "_" }
             self.names[type] = name
-            let schema =
+            var schema =
                 self.variants[type].map { self.makeUnionSchema(type, variants: $0) }
                 ?? self.makeObjectSchema(members)
+            if self.closedTypes.contains(type), self.variants[type] == nil {
+                schema["additionalProperties"] = false
+            }
             self.schemas[name] = schema
         }
         return .string("#/components/schemas/" + self.names[type]!)
@@ -177,6 +196,8 @@ struct OpenAPIGenerator {
     private mutating func makeUnionSchema(_ type: String, variants: [TaggedUnionVariant])
         -> JSONValue
     {
+        // A response has a union only as a request that the caller is to send.
+        self.closedTypes.formUnion(variants.map { "\(type).\($0.kind)" })
         let mapping = variants.map {
             JSONValue.Member(
                 $0.kind,

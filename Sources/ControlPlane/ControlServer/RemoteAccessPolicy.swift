@@ -17,7 +17,7 @@ public struct RemoteAccessPolicy: Sendable {
 
     /// Returns the error for a request from off loopback; nil if it may proceed.
     func checkRequest(_ request: HTTPRequest, bytes: [UInt8]) -> ControlResponse? {
-        let isRead = request.method == .get || request.method == .head
+        let isRead = request.isGetOrHead
         guard
             self.isValidBearerToken(bytes[request.authorization])
                 || isRead && self.mayReadWithoutHeader(request, bytes: bytes)
@@ -26,7 +26,7 @@ public struct RemoteAccessPolicy: Sendable {
                 401,
                 "a request from off loopback needs the header Authorization: Bearer TOKEN",
                 hint: "The token is ATOLL_API_TOKEN, or api.token in the cluster's directory. In "
-                    + "a browser, open /?token=TOKEN; a container's log has that link."
+                    + "a browser, open the link that \"atoll status --link\" prints."
             )
             response.fields = "\r\nWWW-Authenticate: Bearer"
             return response

@@ -12,6 +12,8 @@ struct RouteDescription {
     let mediaType: String
     /// Whether a caller off loopback may use the route, given the token.
     var allowsRemote: Bool
+    /// Nil if the route takes any request.
+    var rejectUnknownFields: ((ControlRequest) throws(APIError) -> Void)?
 
     init<Request, Response>(
         _ route: Route<Request, Response>,
@@ -20,6 +22,9 @@ struct RouteDescription {
         (self.pattern, self.summary, self.hasBody) = (route.pattern, route.summary, route.hasBody)
         (self.request, self.response, self.mediaType) = (Request.self, Response.self, mediaType)
         self.allowsRemote = route.method == .get
+        self.rejectUnknownFields = { (http) throws(APIError) in
+            try route.rejectUnknownFields(query: http.query, body: http.body)
+        }
     }
 
     var method: HTTPMethod { self.pattern.method }

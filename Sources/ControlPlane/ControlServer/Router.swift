@@ -6,8 +6,8 @@ import JSON
 /// The route table of a control API, which feeds a `RouteDispatcher` and describes itself.
 @MainLoop public struct Router {
     private enum Handler {
-        /// A handler that responds through the dispatcher, and returns its warnings.
-        case typed(@MainLoop (RouteDispatcher, ControlRequest) async -> [String])
+        /// A handler that responds through the dispatcher.
+        case typed(@MainLoop (RouteDispatcher, ControlRequest) async -> Void)
         case raw(RawHandler)
     }
 
@@ -17,7 +17,10 @@ import JSON
 
     private var entries: [(route: RouteDescription, handler: Handler)] = []
 
-    public init() {}
+    private let isPublic: Bool
+
+    /// A public API rejects unknown fields; an API between processes ignores them.
+    public init(isPublic: Bool = false) { self.isPublic = isPublic }
 
     /// Adds a route; `invalid` can replace the error of a request that does not decode.
     public mutating func add<Request, Response>(
@@ -26,27 +29,32 @@ import JSON
         handler: @escaping @MainLoop (Request, ControlRequest) async throws(APIError) -> Response
     ) {
         let serve = Handler.typed { dispatcher, http in
-            var warnings: [String] = []
-            let warn: (String) -> Void = { warnings.append($0) }
-            await dispatcher.serveMatched(route, invalid: invalid, warn: warn) {
+            await dispatcher.serveMatched(route, invalid: invalid) {
                 (request) async throws(APIError) in
                 try await handler(request, http)
             }
-            return warnings
         }
         self.entries.append((RouteDescription(route), serve))
     }
 
     /// Adds a route whose handler reads the request and builds a response of `mediaType` itself.
     ///
-    /// A route without a summary is internal, and is left out of the index and the description.
+    /// A route without a summary is internal: it takes any request, and is left out of the index
+    /// and the description.
     public mutating func addRawRoute<Request, Response>(
         _ route: Route<Request, Response>,
         mediaType: String = "application/json",
         handler: @escaping @MainLoop (ControlRequest) async -> ServerResponse
     ) {
-        self.registerRoute(RouteDescription(route, mediaType: mediaType)) { http, _ in
-            await handler(http)
+        var description = RouteDescription(route, mediaType: mediaType)
+        if route.summary.isEmpty { description.rejectUnknownFields = nil }
+        self.registerRoute(description) { http, _ in
+            do throws(APIError) {
+                _ = try route.decodeRequest(path: http.path, query: http.query, body: http.body)
+            } catch {
+                return .control(ControlResponse(error))
+            }
+            return await handler(http)
         }
     }
 
@@ -91,14 +99,18 @@ import JSON
             let message = "\(request.method.name) \(request.path) is served only on loopback"
             return .control(.error(403, message, hint: "Send it from the cluster's machine."))
         }
-        var warnings: [String] = []
+        if self.isPublic, let check = entry?.route.rejectUnknownFields {
+            do throws(APIError) { try check(request) } catch {
+                return .control(ControlResponse(error))
+            }
+        }
         switch entry?.handler {
-        case .typed(let serve): warnings = await serve(dispatcher, request)
+        case .typed(let serve): await serve(dispatcher, request)
         case .raw(let handle): return await handle(request, self)
         case nil: dispatcher.rejectIfUnmatched(indexPath: Self.indexPath)
         }
         guard let outcome else { preconditionFailure("no response to \(request.path)") }
-        return Self.makeResponse(outcome).addingWarnings(warnings)
+        return Self.makeResponse(outcome)
     }
 
     private mutating func registerRoute(_ route: RouteDescription, handler: @escaping RawHandler) {

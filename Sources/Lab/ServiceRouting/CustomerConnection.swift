@@ -130,6 +130,10 @@ final class CustomerConnection {
                 if self.tcp.hasInputEnded { self.close() }
                 return nil
             }
+            if let rejection = request.senderEvidence.rejectionByApplicationPort {
+                self.reject(request, status: 403, because: rejection)
+                return nil
+            }
             guard request.method == "CONNECT" || request.wantsWebSocket else { return request }
             let cause = "CONNECT and WebSockets are not supported; connect to a copy's own URL"
             self.reject(request, status: 501, because: cause)

@@ -20,6 +20,7 @@ package struct MessageHead {
     private(set) var wantsWebSocket = false
     private(set) var isProbe = false
     private(set) var journey: JourneyTag?
+    private(set) var senderEvidence = RequestSenderEvidence()
     private var reason: ArraySlice<UInt8> = []
     /// The elements of the Connection header.
     private var options: [String] = []
@@ -58,6 +59,7 @@ package struct MessageHead {
             words[1].allSatisfy({ $0 > 0x20 && $0 != 0x7F })
         else { throw .badRequestLine }
         (self.method, self.target) = (String(decoding: words[0], as: UTF8.self), words[1])
+        self.senderEvidence.isGetOrHead = self.method == "GET" || self.method == "HEAD"
         try self.readVersion(words[2])
         let slash = UInt8(ascii: "/")
         if self.target.first == slash || self.method == "CONNECT" { return }
@@ -107,7 +109,24 @@ package struct MessageHead {
         case ServiceRouter.probeHeader: self.isProbe = true
         case JourneyTag.header: self.journey = JourneyTag(elements: Self.elements(of: line[value]))
         case "keep-alive", "proxy-connection": break
-        default: self.fields.append(Field(name: name, line: line))
+        default:
+            self.fields.append(Field(name: name, line: line))
+            if self.status == 0 { self.recordSenderEvidence(name, value: line[value]) }
+        }
+    }
+
+    private mutating func recordSenderEvidence(_ name: String, value: ArraySlice<UInt8>) {
+        switch name {
+        case "host": self.senderEvidence.host = value
+        case "origin": self.senderEvidence.origin = value
+        case "sec-fetch-site": self.senderEvidence.fetchSite = value
+        case "sec-fetch-mode": self.senderEvidence.fetchMode = value
+        case "accept": self.senderEvidence.hasAccept = true
+        case "accept-encoding" where !value.isEmpty: self.senderEvidence.hasAcceptEncoding = true
+        case "authorization": self.senderEvidence.hasAuthorization = true
+        case "via" where value.elementsEqual(RequestSender.admittedVia.utf8):
+            self.senderEvidence.isAdmitted = true
+        default: break
         }
     }
 

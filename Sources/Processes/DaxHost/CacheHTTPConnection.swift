@@ -74,8 +74,8 @@ final class CacheHTTPConnection: CacheProtocolHandler {
     }
 
     private func routeRequest(_ request: HTTPRequest) {
-        if self.server.configuration.isClosedInside, request.mayBeFromBrowser(self.parser.bytes) {
-            let rejection: JSONValue = ["error": "browser requests are not allowed"]
+        if let reason = request.sender(self.parser.bytes).rejection {
+            let rejection: JSONValue = ["error": .string(reason)]
             return self.respond(status: 403, contentType: .json, body: rejection.serialized())
         }
         if self.parser.bytes[request.path].starts(with: "/_atoll/".utf8) {

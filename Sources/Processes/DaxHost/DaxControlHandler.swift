@@ -30,9 +30,6 @@ struct DaxControlHandler {
             body: Array(bytes[request.body]),
             respond: respond
         )
-        guard request.origin.isEmpty else {
-            return routes.reject(APIError(403, "browser requests are not allowed"))
-        }
         guard routes.checkControlHeader(isPresent: request.isControl) else { return }
         routes.serve(DaxNodeAPI.status, self.makeNodeStatus)
         routes.serve(DaxNodeAPI.entries, self.listCacheEntries)

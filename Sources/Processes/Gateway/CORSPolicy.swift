@@ -3,6 +3,8 @@ import HTTP
 /// The web origins that may call the DynamoDB API (Fetch standard, "CORS protocol").
 public struct CORSPolicy: Sendable {
     public static let bytesMax = 4_096
+    /// The entry for all origins on loopback, which is also the default list.
+    public static let loopback = "localhost"
     private static let requestedHeaders = "access-control-request-headers:"
 
     private let allowed: [String]
@@ -48,6 +50,11 @@ public struct CORSPolicy: Sendable {
     }
 
     private func allowsOrigin(_ origin: String) -> Bool {
+        if self.allowed.contains(Self.loopback),
+            HTTPAuthority.isLoopback(origin: ArraySlice(origin.utf8))
+        {
+            return true
+        }
         let authority = Self.hostAndPort(of: origin)
         let host = authority.prefix { $0 != ":" }
         return self.allowed.contains { $0 == "*" || $0 == origin || $0 == authority || $0 == host }

@@ -227,16 +227,18 @@ extension ClientConnection {
     /// Appends the request as a node receives it.
     func appendForwardedRequest(_ request: HTTPRequest, to out: inout [UInt8]) {
         self.parser.appendProxiedRequest(request, to: &out)
-        // Nodes of a secured cluster reject browsers' requests unless they came through a gateway.
+        // Nodes reject what a page may have sent, unless a gateway has admitted it. Closed nodes of
+        // an earlier version, during an upgrade, suspect a POST with another host name too.
+        let checksHost = request.isGetOrHead || self.gateway.isClosedInside
         let needsViaHeader =
-            self.gateway.isClosedInside && request.mayBeFromBrowser(self.parser.bytes)
+            request.isFromBrowser || checksHost && !request.hasLoopbackHost(self.parser.bytes)
         let isEmulated = self.gateway.emulation != nil
         guard self.record != nil || self.trace != nil || needsViaHeader || isEmulated else {
             return
         }
         var lines = self.record == nil ? [] : Self.historyLines
         if isEmulated { lines += "Accept-Encoding: identity\r\n".utf8 }
-        if needsViaHeader { lines += "Via: 1.1 atoll\r\n".utf8 }
+        if needsViaHeader { lines += "Via: \(RequestSender.admittedVia)\r\n".utf8 }
         if let trace = self.trace { lines += trace.recordSend(at: self.gateway.loop.now) }
         // The lines go before the empty line that ends the head.
         out.insert(contentsOf: lines, at: out.count - request.body.count - 2)

@@ -45,7 +45,7 @@ extension ClientConnection {
         guard let request = self.request else { return false }
         if self.gateway.cors?.allowsOrigin(of: request, bytes: self.bytes) == true { return true }
         guard !request.isFromBrowser else { return false }
-        guard request.method == .get || request.method == .head else { return true }
+        guard request.isGetOrHead else { return true }
         // A page's GET can lack all browser headers. It then has its credentials in the URL, or,
         // with DNS rebinding, the page's own host name.
         return !request.query.overlaps(request.credentialRegion)
@@ -65,6 +65,24 @@ extension ClientConnection {
         let reads = self.gateway.configuration.operations.reads
         return reads.contains(Array(self.bytes[request.operation]))
     }
+
+    /// Rejects a web page's request, unless `-cors` allows its origin; otherwise returns false.
+    ///
+    /// A form needs no preflight, so withholding the CORS headers would not stop it.
+    func rejectIfFromWebPage(_ sender: RequestSender) -> Bool {
+        guard var message = sender.rejection, let request = self.request else { return false }
+        if !self.isControlPath {
+            // Health checks come from any tool under any name, and their response has no data.
+            if sender == .possiblePage, self.isUnsignedProbe(request) { return false }
+            if let cors = self.gateway.cors {
+                if cors.allowsOrigin(of: request, bytes: self.bytes) { return false }
+                if !request.origin.isEmpty { message += " Restart atoll local with it in -cors." }
+            }
+        }
+        self.fail(with: .rejected(status: 403, message: message))
+        return true
+    }
+
     /// The region that a request from the dashboard names; nil for any other request.
     ///
     /// Only a caller that could heal the faults may bypass them.

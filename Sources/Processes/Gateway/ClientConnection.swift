@@ -378,6 +378,7 @@ final class ClientConnection: NodeRequestSender {
         var isIncomplete = false
         while self.state == .idle, self.hasOutputCapacity {
             let mayBeFromDashboard: Bool
+            let sender: RequestSender
             do throws(HTTPError) {
                 guard let request = try self.parser.next() else {
                     isIncomplete = true
@@ -392,6 +393,7 @@ final class ClientConnection: NodeRequestSender {
                 }
                 self.request = request
                 mayBeFromDashboard = request.isControl
+                sender = request.sender(self.parser.bytes)
                 if !request.contentEncoding.isEmpty { try self.decodeAWSChunkedBody(of: request) }
                 self.activity.requestCompleted()
             } catch {
@@ -405,6 +407,7 @@ final class ClientConnection: NodeRequestSender {
             self.receivedAt = self.activity.seenAt
             let dashboardRegion = mayBeFromDashboard ? self.dashboardRequestRegion() : nil
             self.isFromDashboard = dashboardRegion != nil
+            if sender != .program, self.rejectIfFromWebPage(sender) { continue }
             if let dashboardRegion {
                 self.startTraceAndHistory(in: dashboardRegion)
             } else {

@@ -24,20 +24,12 @@ extension ClientConnection {
             && nodes.allSatisfy { $0.health == .down || $0.health == .suspect }
     }
 
-    /// Responds to a CORS preflight, a foreign web page or a health check; otherwise returns false.
+    /// Responds to a CORS preflight or a health check; otherwise returns false.
     func respondAsDynamoDBLocal(to request: HTTPRequest) -> Bool {
         if request.method == .options {
             let isAllowed = !self.corsHeaders.isEmpty
             let text = isAllowed ? "" : "-cors does not allow this origin and path\n"
             self.respond(status: isAllowed ? 200 : 403, contentType: .text, body: Array(text.utf8))
-            return true
-        }
-        // A form needs no preflight, so withholding the CORS headers would not stop it.
-        if !request.origin.isEmpty,
-            self.gateway.cors?.allowsOrigin(of: request, bytes: self.bytes) == false
-        {
-            let message = "This origin is not allowed. Restart atoll local with it in -cors."
-            self.fail(with: .rejected(status: 403, message: message))
             return true
         }
         // The supervisor's probe must meet the endpoint's faults, and get 200 without them.
@@ -60,10 +52,16 @@ extension ClientConnection {
         return true
     }
 
+    /// Whether a GET or HEAD only checks that the endpoint responds.
+    func isUnsignedProbe(_ request: HTTPRequest) -> Bool {
+        guard request.operation.isEmpty, request.accessKey.isEmpty else { return false }
+        return self.isProbeOfOtherPath(request) || self.path.hasPrefix("/moto-api")
+    }
+
     /// Whether this is an unsigned GET or HEAD of a path that no service has, such as `/health`.
     private func isProbeOfOtherPath(_ request: HTTPRequest) -> Bool {
         // Lambda's paths begin with a year.
-        (request.method == .get || request.method == .head) && request.accessKey.isEmpty
+        request.isGetOrHead && request.accessKey.isEmpty
             && !self.path.hasPrefix("/20") && !self.path.hasPrefix("/moto-api")
             && ServiceRelay.serviceName(of: request, bytes: self.bytes) == nil
     }

@@ -41,11 +41,6 @@ public final class NodeHTTPServer {
     private let onControl: (ControlRequest) -> Void
     private let endpoint: ServiceEndpoint
     private let reachability: () -> NodeReachability
-    /// Whether to reject requests from browsers.
-    ///
-    /// A browser runs as the cluster's user, so a web page could otherwise bypass the gateway's
-    /// authentication.
-    @exclusivity(unchecked) var rejectsBrowsers = false
     /// The requests' trace spans, or nil if tracing is off.
     @exclusivity(unchecked) var spans: RequestSpans?
 
@@ -189,8 +184,9 @@ public final class NodeHTTPServer {
                 ? nil : ContentEncoding.negotiate(bytes, acceptEncoding: request.acceptEncoding),
             arrivedAt: client.activity.seenAt
         )
-        if self.rejectsBrowsers, request.mayBeFromBrowser(bytes) {
-            let text = "requests from web pages are not allowed\n"
+        let sender = request.sender(bytes)
+        if sender != .program, let rejection = sender.rejection {
+            let text = rejection + "\n"
             return self.respond(to: id, status: 403, contentType: .text, body: Array(text.utf8))
         }
         let isLambda =

@@ -164,7 +164,6 @@ public final class NodeHost {
             }
             self.loadKMSKeys()
             self.loop.acceptsOwnUserOnly = self.topology.security.inside == .closed
-            self.server.rejectsBrowsers = self.topology.security.inside == .closed
             try self.network.start()
             try self.server.listen(port: self.applyPortOffset(to: self.member.clientPort))
             self.tickAlarm = try self.loop.makePreciseTimer { [unowned self] in self.tick() }

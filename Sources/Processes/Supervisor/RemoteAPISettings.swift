@@ -64,8 +64,8 @@ struct RemoteAPISettings: Sendable {
         self.access = RemoteAccessPolicy(address: address, token: token, publicPaths: paths)
     }
 
-    /// Returns the link with the token; nil if loopback serves the user, whose log then omits it.
-    func dashboardLink(port: UInt16) -> String? {
+    /// Returns the link with the token, which no log may show; nil if loopback serves the user.
+    func linkWithToken(port: UInt16) -> String? {
         guard ContainerEnvironment.isActive || self.publishedURL != nil else { return nil }
         return (self.publishedURL ?? "http://127.0.0.1:\(port)")
             + "/?token=\(PercentCoding.encoded(self.token))"

@@ -25,7 +25,7 @@ import Timeline
     private(set) lazy var services = AWSServiceRouter.make(self.faults)
     private(set) var server: HTTPServer?
     let parseFault: UpCommand.FaultParser
-    private let remote: RemoteAPISettings?
+    let remote: RemoteAPISettings?
 
     init(
         _ cluster: ClusterContext,

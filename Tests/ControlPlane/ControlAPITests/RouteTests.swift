@@ -37,23 +37,22 @@ import Testing
     @Test func postCarriesMembersInItsBody() throws {
         let filter = Filter { ($0.name, $0.limit) = ("t", 5) }
         #expect(self.post.encodeRequest(filter).body == ["name": "t", "limit": 5])
-        let later = Array(#"{"name": "t", "limit": 5, "addedLater": 1}"#.utf8)
+        let later = Array(#"{"name": "t", "limit": 5, "limits": 1}"#.utf8)
         #expect(try self.post.decodeRequest(path: "/tables", query: [], body: later) == filter)
     }
 
-    @Test func anOptionOfAnotherFaultKindIsAccepted() throws {
+    @Test func thePublicAPIRejectsAnOptionOfAnotherFaultKind() {
         let body = Array(#"{"kind": "freeze", "target": "a", "force": false}"#.utf8)
-        let request = try SupervisorAPI.injectFault.decodeRequest(
-            path: "/v1/faults",
-            query: [],
-            body: body
-        )
-        #expect(request.spec == .freeze(.init { $0.target = "a" }))
+        let error = #expect(throws: APIError.self) {
+            try SupervisorAPI.injectFault.rejectUnknownFields(query: [], body: body)
+        }
+        #expect(error?.message.hasPrefix(#"unknown field "force""#) == true)
     }
 
     @Test func invalidRequestsNameTheirMember() {
-        let typo = #"unknown field "limt"; did you mean "limit"?"#
-        #expect(self.error(in: #"{"name": "t", "limt": 5}"#) == APIError(400, typo))
+        #expect(throws: APIError(400, #"unknown field "limt"; did you mean "limit"?"#)) {
+            try self.post.rejectUnknownFields(query: [], body: Array(#"{"limt": 5}"#.utf8))
+        }
         #expect(self.error(in: #"{"name": 5}"#)?.message == #""name" must be a string"#)
         #expect(self.error(in: "{}")?.message == #""name" is missing"#)
         #expect(self.error(in: "[")?.status == 400)

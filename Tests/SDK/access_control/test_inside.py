@@ -150,13 +150,13 @@ def test_who_takes_a_port_is_told_nothing(closed, tmp_path):
         assert command.returncode == 1
 
 
-def test_a_page_reaches_no_node_but_through_the_door(closed):
+def test_a_page_reaches_no_node_but_a_container_does(closed):
     node = closed.nodes()[0]["port"]
     assert ask(node, headers={**LIST, "Origin": "http://evil.test"}) == 403
     assert ask(node, "GET", "/_atoll/status", {"Host": "evil.test"}) == 403
     client = closed.root.but().db
     client.meta.events.register(
-        "before-send", lambda request, **_: request.headers.update({"Origin": "http://app.test"}))
+        "before-sign", lambda request, **_: request.headers.add_header("Host", "dynamodb"))
     assert "TableNames" in client.list_tables()
 
 

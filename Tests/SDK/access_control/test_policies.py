@@ -780,7 +780,7 @@ def test_a_page_in_a_browser_is_not_taken_for_atoll(cluster):
 
     assert (status("/"), status("/_atoll/door")) == (200, 200)
     page = {"Origin": "http://rebound.example"}
-    assert (status("/", **page), status("/_atoll/door", **page)) == (400, 403)
+    assert (status("/", **page), status("/_atoll/door", **page)) == (403, 403)
 
 
 def test_a_snapshot_does_not_open_a_closed_cluster(cluster, cluster_factory):

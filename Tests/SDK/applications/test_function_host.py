@@ -72,6 +72,11 @@ def api(tmp_path_factory):
         yield found
 
 
+def test_only_pages_on_loopback_call_the_functions(api):
+    origins = ["http://localhost:3000", "https://other.test"]
+    assert [api.call("/v1/a", headers=[("Origin", origin)])[0] for origin in origins] == [200, 403]
+
+
 def test_a_rest_api_sends_version_1(api):
     headers = [("X-Twice", "a"), ("X-Twice", "b"), ("Content-Type", "application/json")]
     event = api.value("/v1/items/a%20b?k=1&k=2+3", "PATCH", "é".encode(), headers)

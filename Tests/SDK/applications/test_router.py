@@ -180,6 +180,19 @@ def test_a_request_cannot_name_another_server(app):
         assert not select.select([other], [], [], 0)[0]
 
 
+def test_only_pages_on_loopback_reach_the_application(app):
+    browser = "Accept-Encoding: gzip"
+    for status, *lines in [
+        (403, "Host: localhost", browser, "Origin: https://other.test"),
+        (403, "Host: rebound.test", browser, "Accept: */*"),
+        (200, "Host: localhost", browser, "Origin: http://localhost:3000"),
+        # A probe or a journey may send the headers of production.
+        (200, "Host: shop.test", "Origin: https://shop.test"),
+    ]:
+        with app.send("\r\n".join(["GET / HTTP/1.1", *lines, "", ""]).encode()) as client:
+            assert receive(client).status == status, lines
+
+
 def test_unsupported_messages_get_an_explanation(app):
     for data, status, text in [
         (request("/", "Connection: Upgrade", "Upgrade: WebSocket"), 501, b"WebSockets"),

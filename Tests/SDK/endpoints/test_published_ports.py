@@ -98,7 +98,12 @@ class Container:
         log = (self.folder / "log").read_text
         wait_until(lambda: "ready after" in log() or self.process.poll() is not None, 120)
         assert self.process.poll() is None, log()
-        return re.search(r"dashboard  (\S+)", log())[1]
+        status, link = self.run("status", "--link")
+        assert status == 0, link
+        token = link.strip().partition("token=")[2]
+        assert ("atoll status --link" if token else link.strip()) in log()
+        assert not token or token not in log()
+        return link.strip()
 
 
 @pytest.fixture

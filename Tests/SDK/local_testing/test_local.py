@@ -351,7 +351,7 @@ def test_cors_follows_the_allow_list_and_excludes_control_routes(start):
 
 def test_the_topology_local_is_the_same_without_cors_and_status_400(start, cluster_factory):
     server, cluster = start("-inMemory").ready(), cluster_factory("local")
-    origin = "http://app.test"
+    origin = "http://localhost:3000"
     for port, expected in [(server.port, (400, origin)), (8000 + cluster.offset, (200, None))]:
         headers = send(port, "OPTIONS", {"Origin": origin} | PREFLIGHT)[1]
         assert (send(port, "GET", {})[0], headers["Access-Control-Allow-Origin"]) == expected

@@ -180,7 +180,7 @@ def test_bad_requests_are_rejected(cluster, table):
     # A web page cannot use the dashboard's way through the gateway either.
     cluster.fault("endpoint", US, "--shape", "errors")
     page["X-Amz-Target"] = "DynamoDB_20120810.Scan"
-    assert post(8000 + cluster.offset, f"/?atoll-dashboard={US}", scan["request"], page) == 503
+    assert post(8000 + cluster.offset, f"/?atoll-dashboard={US}", scan["request"], page) == 403
 
 
 def test_an_item_has_its_versions_and_conflicts_in_every_region(cluster, table):

@@ -8,6 +8,11 @@ extension SupervisorCommands {
         if self.command.hasOption("--ready") {
             return try self.callSupervisorAndPrint(SupervisorAPI.ready) { _, _ in "ready\n" }
         }
+        if self.command.hasOption("--link") {
+            return try self.callSupervisorAndPrint(SupervisorAPI.dashboardLink) { response, _ in
+                response.link + "\n"
+            }
+        }
         let directory = ClusterDirectory(path: try self.client.cluster.directory)
         let reply = try self.callSupervisor(SupervisorAPI.status)
         // The command measures the files, so that no process of the cluster waits for a busy disk.

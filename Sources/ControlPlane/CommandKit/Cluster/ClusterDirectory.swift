@@ -156,6 +156,14 @@ extension ClusterDirectory {
 
     private static func findRunningCluster(named name: String?) throws(ClusterError) -> ClusterState
     {
+        // Another user's cluster is private, and would appear not to exist.
+        let folder = name.map { Self(cluster: $0).path } ?? self.root
+        if access(folder, X_OK) != 0, errno == EACCES {
+            throw ClusterError(
+                FileError(operation: "use", path: folder, code: EACCES).description,
+                hint: "Run this command as the user who started the cluster."
+            )
+        }
         if let name {
             try self.checkNoClusterIsStarting([name])
             guard let state = ClusterState.read(from: ClusterDirectory(cluster: name)) else {

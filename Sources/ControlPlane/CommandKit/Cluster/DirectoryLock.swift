@@ -92,7 +92,7 @@ public struct DirectoryLock: Sendable {
 
     private static func openDirectory(_ directory: ClusterDirectory) throws(ClusterError) -> Int32 {
         do throws(FileError) {
-            try Files.createDirectory(directory.path)
+            try Files.createPrivateDirectory(directory.path)
             let file = OperatingSystem.open(directory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
             guard file >= 0 else {
                 throw FileError(operation: "open", path: directory.path, code: errno)

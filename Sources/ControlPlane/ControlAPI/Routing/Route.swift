@@ -1,7 +1,6 @@
 public import HTTP
 public import JSON
 import Synchronization
-import Topology
 
 /// One operation of a control API: its method and path, and the types that it exchanges.
 ///
@@ -48,65 +47,28 @@ public struct Route<Request: ControlAPIMessage, Response: Codable & Sendable>: S
 
     /// Decodes a request whose method and path match this route.
     ///
-    /// An unknown member is ignored, because a later version may have added it. A likely typo, and
-    /// an invalid optional number or flag of a GET request, are errors without `warn`. With it they
-    /// are reported and ignored, because released programs may send them.
-    public func decodeRequest(
-        path: String,
-        query: [(name: String, value: String)],
-        body: [UInt8],
-        warn: ((String) -> Void)? = nil
-    ) throws(APIError) -> Request {
+    /// An unknown member is ignored, because a later version may have added it. The public API
+    /// calls ``rejectUnknownFields(query:body:)`` first.
+    public func decodeRequest(path: String, query: [(name: String, value: String)], body: [UInt8])
+        throws(APIError) -> Request
+    {
         guard Request.self != NoParameters.self else { return Request() }
-        let members = self.shape.members(of: Request.self)
         var json =
-            try self.hasBody ? Self.parseBody(body) : Self.queryToJSON(query, members: members)
+            try self.hasBody
+            ? Self.parseBody(body) : Self.queryToJSON(query, members: self.requestMembers)
         if let parameter = self.pattern.parameter {
             json[parameter.name] = .string(String(path.dropFirst(parameter.prefix.count)))
         }
-        let variant = Request.variants.first {
-            $0.kind == json[TaggedUnionVariant.selector]?.string
-        }
-        let names = (variant?.members ?? members).map(\.name)
-        let absent = names.filter { json[$0] == nil }
-        let known = names + Request.variants.flatMap(\.members).map(\.name)
-        for member in json.members ?? [] where !known.contains(member.name) {
-            guard let meant = SpellingSuggestion.nearest(to: member.name, among: absent) else {
-                continue
-            }
-            let name = PercentCoding.encoded(member.name)
-            let message = "unknown field \"\(name)\"; did you mean \"\(meant)\"?"
-            guard let warn else { throw APIError(400, message) }
-            warn("ignored the " + message)
-        }
-        return try Self.decode(json, members: members, warn: self.method == .get ? warn : nil)
-    }
-
-    /// Decodes `json`; with `warn`, invalid numbers and flags are dropped if they are optional.
-    private static func decode(
-        _ json: JSONValue,
-        members: [JSONTypeSchema.Member],
-        warn: ((String) -> Void)?
-    ) throws(APIError) -> Request {
         do throws(JSONDecodingError) {
             return try json.decoded()
         } catch {
-            switch members.first(where: { $0.name == error.path })?.shape.nonNull {
-            case .integer, .number, .boolean:
-                var rest = json
-                rest[error.path] = nil
-                guard let warn, rest != json,
-                    let request = try? Self.decode(rest, members: members, warn: warn)
-                else { break }
-                warn("ignored a parameter: \(error.description)")
-                return request
-            default: break
-            }
             throw APIError(400, error.description)
         }
     }
 
-    private static func parseBody(_ body: [UInt8]) throws(APIError) -> JSONValue {
+    var requestMembers: [JSONTypeSchema.Member] { self.shape.members(of: Request.self) }
+
+    static func parseBody(_ body: [UInt8]) throws(APIError) -> JSONValue {
         guard !body.isEmpty else { return [:] }
         do throws(JSONError) {
             return try JSONValue(parsing: body)

@@ -153,15 +153,13 @@ public struct RouteDispatcher {
 
     /// Serves the route that has matched with a handler that can suspend.
     ///
-    /// `invalid` can replace the error of a request that does not decode. `warn` receives a
-    /// message for each mistake in the request that is ignored.
+    /// `invalid` can replace the error of a request that does not decode.
     public func serveMatched<Request, Response>(
         _ route: Route<Request, Response>,
         invalid: (APIError) -> APIError,
-        warn: @escaping (String) -> Void,
         handle: (Request) async throws(APIError) -> Response
     ) async {
-        guard let request = self.decodeOrReject(route, invalid: invalid, warn: warn) else { return }
+        guard let request = self.decodeOrReject(route, invalid: invalid) else { return }
         let reply = RouteReply<Response>(respond: self.respond)
         do throws(APIError) { reply.send(try await handle(request)) } catch { reply.fail(error) }
     }
@@ -191,16 +189,10 @@ public struct RouteDispatcher {
 
     private func decodeOrReject<Request, Response>(
         _ route: Route<Request, Response>,
-        invalid: (APIError) -> APIError = { $0 },
-        warn: ((String) -> Void)? = nil
+        invalid: (APIError) -> APIError = { $0 }
     ) -> Request? {
         do throws(APIError) {
-            return try route.decodeRequest(
-                path: self.path,
-                query: self.query,
-                body: self.body,
-                warn: warn
-            )
+            return try route.decodeRequest(path: self.path, query: self.query, body: self.body)
         } catch {
             self.reject(invalid(error))
             return nil

@@ -12,11 +12,18 @@ extension SupervisorAPI {
         "/v1/ready",
         "Succeeds while the cluster accepts faults, even during an outage. Needs no token."
     )
+    /// The link can hold the API token. Only the cluster's owner may send a POST, on loopback.
+    public static let dashboardLink = Route<NoParameters, DashboardLink>(.post, "/v1/link", "")
     public static let shutdown = Route<NoParameters, ShutdownResponse>(
         .post,
         "/v1/shutdown",
         "Begins to stop the cluster."
     )
+
+    public struct DashboardLink: ControlAPIMessage {
+        public var link = ""
+        public init() {}
+    }
 
     public struct ReadyResponse: ControlAPIMessage {
         public var ready = true

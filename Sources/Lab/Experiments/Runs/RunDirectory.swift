@@ -31,7 +31,7 @@ public struct RunDirectory: Sendable {
     /// Creates the next folder for a name, which is unique even among concurrent runs.
     public static func createNext(_ name: String) throws(ClusterError) -> RunDirectory {
         do throws(FileError) {
-            try Files.createDirectory(self.root)
+            try Files.createPrivateDirectory(self.root)
         } catch {
             throw ClusterError(error.description, hint: "Choose another folder: ATOLL_DIR=/path")
         }

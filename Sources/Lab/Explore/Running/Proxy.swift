@@ -152,6 +152,9 @@ struct ProxyResponse: Sendable {
                     guard self.parser.takePending100Continue() else { return }
                     return self.tcp.appendOutput { ResponseWriter.append100Continue(to: &$0) }
                 }
+                if let rejection = message.sender(self.parser.bytes).rejection {
+                    return self.reject(because: rejection)
+                }
                 self.isBusy = true
                 let request = ProxyRequest(message: message, parser: self.parser)
                 MainLoop.startTask { await self.serveRequest(request) }
@@ -159,6 +162,15 @@ struct ProxyResponse: Sendable {
                 self.tcp.appendOutput { self.server.writer.appendErrorResponse(error, to: &$0) }
                 self.tcp.closeGracefully()
             }
+        }
+
+        private func reject(because reason: String) {
+            let head = ResponseHead(status: 403, contentType: .text, keepsAlive: false)
+            self.isBusy = true
+            self.tcp.appendOutput {
+                self.server.writer.appendResponse(head, body: Array("\(reason)\n".utf8), to: &$0)
+            }
+            self.tcp.closeGracefully()
         }
 
         private func serveRequest(_ request: ProxyRequest) async {

@@ -115,7 +115,12 @@ public final class FunctionHost {
                     port: self.manifest.invocationPort,
                     self.handleInvocation
                 ),
-                try RequestServer(on: self.loop, port: self.manifest.port, self.handleCall),
+                try RequestServer(
+                    on: self.loop,
+                    port: self.manifest.port,
+                    isApplicationPort: true,
+                    self.handleCall
+                ),
             ]
         } catch {
             self.exit(because: error.description)

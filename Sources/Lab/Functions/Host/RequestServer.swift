@@ -91,6 +91,8 @@ public final class RequestServer {
     /// Called for each request that is malformed or too large, and that the handler never sees.
     public var onInvalidRequest: (() -> Void)?
     private let bodyBytesMax: Int
+    /// Whether the port serves the application's customers, who may use pages on loopback.
+    private let isApplicationPort: Bool
     private let handler: Handler
     private let loop: EventLoop
     private var listener: TCPListener?
@@ -104,9 +106,11 @@ public final class RequestServer {
         on loop: EventLoop,
         port: UInt16 = 0,
         bodyBytesMax: Int = 10 << 20,
+        isApplicationPort: Bool = false,
         _ handler: @escaping Handler
     ) throws(LoopError) {
         self.bodyBytesMax = bodyBytesMax
+        self.isApplicationPort = isApplicationPort
         self.handler = handler
         self.loop = loop
         self.writer = ResponseWriter(seed: loop.now)
@@ -138,6 +142,11 @@ public final class RequestServer {
                         }
                         return tcp.resumeReadingOrClose()
                     }
+                    if let rejection = self.rejection(of: request, bytes: parser.bytes) {
+                        let response = OutgoingResponse(403, json: ["message": .string(rejection)])
+                        self.write(response, to: request, on: tcp)
+                        continue
+                    }
                     isBusy = true
                     let pending = PendingResponse(on: tcp) { response in
                         self.write(response, to: request, on: tcp)
@@ -163,6 +172,12 @@ public final class RequestServer {
             latest?.closedAt = self.loop.now
             self.connections[ObjectIdentifier(tcp)] = nil
         }
+    }
+
+    private func rejection(of request: HTTPRequest, bytes: [UInt8]) -> String? {
+        self.isApplicationPort
+            ? request.senderEvidence(bytes).rejectionByApplicationPort
+            : request.sender(bytes).rejection
     }
 
     private func write(_ response: OutgoingResponse, to request: HTTPRequest, on tcp: TCPConnection)

@@ -12,7 +12,7 @@ enum DetachedLauncher {
     ) throws(ClusterError) -> Int32 {
         let directory = ClusterDirectory(cluster: options.cluster)
         do throws(FileError) {
-            try Files.createDirectory(directory.path)
+            try Files.createPrivateDirectory(directory.path)
             try Files.write([], to: directory.supervisorLog)
         } catch {
             throw ClusterError(error)

@@ -78,7 +78,12 @@ import UserText
 
     private var dashboardLink: String {
         let port = self.cluster.ports.control
-        return self.remote?.dashboardLink(port: port) ?? "http://127.0.0.1:\(port)"
+        guard self.remote?.linkWithToken(port: port) != nil else {
+            return "http://127.0.0.1:\(port)"
+        }
+        let flag = ClusterDirectory.clusterCommandLineFlag(for: self.cluster.options.cluster)
+        let place = ContainerEnvironment.isActive ? " in the container" : ""
+        return "for its link, run\(place): atoll status --link\(flag)"
     }
 
     func printBanner() async {

@@ -1,3 +1,4 @@
+import ClusterFiles
 import ClusterProcesses
 import CommandKit
 import ControlAPI
@@ -12,6 +13,11 @@ extension Supervisor {
                 throw APIError(503, "the cluster is still starting", hint: "Try again in a moment.")
             }
             return SupervisorAPI.ReadyResponse()
+        }
+        router.add(SupervisorAPI.dashboardLink) { _, _ in
+            let port = self.cluster.ports.control
+            let link = self.remote?.linkWithToken(port: port) ?? "http://127.0.0.1:\(port)"
+            return SupervisorAPI.DashboardLink { $0.link = link }
         }
         router.add(SupervisorAPI.copies) { _, _ in await self.reporter.fetchRebuildProgress() }
         router.add(SupervisorAPI.dax) { _, _ in

@@ -14,7 +14,9 @@ import Topology
 /// Serves the control port: the dashboard, Prometheus, the hosted services and the control API.
 extension Supervisor {
     func respond(to request: ControlRequest, router: Router) async -> ServerResponse {
-        if let page = self.serveDashboardPage(request) { return page }
+        if !request.path.hasPrefix("/v1/"), let page = self.serveDashboardPage(request) {
+            return page
+        }
         if request.method != .get, self.processes.hosts != nil,
             let error = MultiHostRestrictions.unsupportedError(forPath: request.path)
         {
@@ -28,7 +30,7 @@ extension Supervisor {
     }
 
     func makeRouter() -> Router {
-        var router = Router()
+        var router = Router(isPublic: true)
         router.addDocumentationRoutes()
         self.addStatusRoutes(to: &router)
         self.addFaultRoutes(to: &router)

@@ -15,25 +15,21 @@ extension Supervisor {
         }
         // This route is raw because its 202 response is not an error.
         router.addRawRoute(SupervisorAPI.splitPartition) { http in
-            var warnings: [String] = []
-            var response: ServerResponse
             do throws(APIError) {
                 let request = try SupervisorAPI.splitPartition.decodeRequest(
                     path: http.path,
                     query: http.query,
-                    body: http.body,
-                    warn: { warnings.append($0) }
+                    body: http.body
                 )
                 let begun = try await self.telemetry.partitions.splitOrMerge(
                     request,
                     isMerge: false
                 )
-                response = .control(ControlResponse(200, JSONValue(encoding: begun)))
+                return .control(ControlResponse(200, JSONValue(encoding: begun)))
             } catch {
                 let body = error.status == 202 ? error.details : error.json
-                response = .control(ControlResponse(error.status, body))
+                return .control(ControlResponse(error.status, body))
             }
-            return response.addingWarnings(warnings)
         }
         router.add(SupervisorAPI.mergePartitions) { (request, _) async throws(APIError) in
             try await self.telemetry.partitions.splitOrMerge(request, isMerge: true)
