@@ -13,6 +13,8 @@ final class RocksDatabase {
     private(set) var values: StoredValueEncryptor?
     private var compaction: BackgroundStoreCall?
     private(set) var checkpoint: BackgroundStoreCall?
+    /// RocksDB's version of its set of files at the last ``evictStaleBlocks()``.
+    private var fileSetVersion = 0
 
     init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
         self.claim = try OpenDirectoryClaim(path)
@@ -113,6 +115,25 @@ final class RocksDatabase {
             }
         }
         return Int(clamping: size)
+    }
+
+    /// Empties a partly filled block cache if a flush or compaction has changed the files.
+    ///
+    /// RocksDB keeps the blocks of overwritten items and deleted files until the cache is full, so
+    /// a small working set would fill it with dead blocks over hours. RocksDB 7.8 cannot evict only
+    /// those, but live blocks return from the page cache. A cache that has filled up does not grow,
+    /// and stays, because its store may be too large for the page cache.
+    func evictStaleBlocks() {
+        let version = self.intProperty("rocksdb.current-super-version-number")
+        guard version != self.fileSetVersion else { return }
+        self.fileSetVersion = version
+        let cache = self.options.cache
+        let capacity = rocksdb_cache_get_capacity(cache)
+        // Evicting one large index or filter block can leave a full cache well below its capacity.
+        let isFull = rocksdb_cache_get_usage(cache) > capacity / 4 * 3
+        guard !isFull else { return }
+        rocksdb_cache_set_capacity(cache, 0)
+        rocksdb_cache_set_capacity(cache, capacity)
     }
 
     func intProperty(_ property: String) -> Int {

@@ -294,14 +294,16 @@ public final class RocksStore: ItemStore {
         CurrentProcess.releaseFreeHeap()
     }
 
-    /// Starts a background compaction once range deletions cover half of the data on disk.
+    /// Frees the cache's stale blocks, and starts a background compaction once range deletions
+    /// cover half of the data on disk; the host calls this every ten seconds.
     ///
-    /// RocksDB would otherwise reclaim that space only after many more writes. `stores` is the
-    /// number of stores that share the file system and may compact at once.
+    /// RocksDB would otherwise reclaim that space only after many more reads and writes. `stores` is
+    /// the number of stores that share the file system and may compact at once.
     ///
     /// - Returns: whether a compaction started.
     @discardableResult
     public func reclaimSpace(among stores: Int = 1) -> Bool {
+        self.database?.evictStaleBlocks()
         let disk = self.diskBytes
         let live = min(disk, max(0, disk - self.deletedBytes) + self.bytesSinceDeletion)
         guard self.deletedBytes > 0, 2 * self.deletedBytes >= disk,

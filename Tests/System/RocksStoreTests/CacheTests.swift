@@ -25,6 +25,24 @@ import Testing
         #expect(store.memoryUsage.memtables == filled)
     }
 
+    @Test("the block cache does not collect the blocks of overwritten items")
+    func staleBlocks() throws {
+        let workspace = Workspace()
+        let store = try workspace.open()
+        let keys = (1...500).map { bytes("key \($0)") }
+        let liveBytes = keys.count * self.value.count
+        for turn: UInt64 in 1...12 {
+            for key in keys { store.put(.item, key, self.value) }
+            try store.commit(turn: turn)
+            try store.flush(waits: true)
+            store.trimMemory()
+            store.reclaimSpace()
+            for key in keys { try #require(try store.get(.item, key) == self.value) }
+            // A compaction during the reads can leave two copies of a block.
+            #expect((liveBytes..<3 * liveBytes).contains(store.memoryUsage.blockCache))
+        }
+    }
+
     @Test("reads return the latest value across batches, evictions and a restart")
     func matchesModel() throws {
         let workspace = Workspace()
