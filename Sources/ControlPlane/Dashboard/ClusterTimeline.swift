@@ -2,8 +2,7 @@ public import JSON
 
 /// A bounded history of a cluster for display: samples, faults and events.
 ///
-/// Times are microseconds since the timeline began. Samples are stored serialized; an hour of ten
-/// regions takes a few megabytes.
+/// Times are microseconds since the timeline began. Samples are stored serialized and compressed.
 ///
 /// Faults and events refer to the current members by index. A stored sample keeps the columns of
 /// the members of its time, and is converted when the timeline is serialized.
@@ -59,8 +58,7 @@ public struct ClusterTimeline: Sendable {
     private var formerMemberships: [FormerTimelineMembership] = []
     private let limits: TimelineLimits
 
-    private var samples: [(at: UInt64, bytes: [UInt8])] = []
-    private var sampleBytes = 0
+    private var samples = TimelineSampleLog()
     public private(set) var faults: [TimelineFault] = []
     public private(set) var events: [TimelineEvent] = []
     /// An experiment's expectations and their current results.
@@ -85,10 +83,7 @@ public struct ClusterTimeline: Sendable {
 
     /// The approximate memory that the samples, faults and events take.
     public var memoryBytes: Int {
-        var bytes = 0
-        for sample in self.samples {
-            bytes += MemoryLayout.stride(ofValue: sample) + sample.bytes.capacity
-        }
+        var bytes = self.samples.memoryBytes
         for fault in self.faults { bytes += MemoryLayout<TimelineFault>.stride + fault.heapBytes }
         for event in self.events { bytes += MemoryLayout<TimelineEvent>.stride + event.heapBytes }
         for former in self.formerMemberships { bytes += former.memoryBytes }
@@ -100,22 +95,20 @@ public struct ClusterTimeline: Sendable {
     /// Appends the newest sample and returns its serialized form.
     @discardableResult
     public mutating func appendSample(_ sample: TimelineSample) -> [UInt8] {
-        precondition(sample.at >= self.samples.last?.at ?? 0, "samples are in time order")
-        // The copy drops the writer's spare capacity, which `sampleBytes` would not count.
-        let bytes = sample.json.serialized().withUnsafeBytes { [UInt8]($0) }
-        self.samples.append((sample.at, bytes))
-        self.sampleBytes += bytes.count
+        precondition(sample.at >= self.end, "samples are in time order")
+        let bytes = sample.json.serialized()
+        self.samples.append(bytes, at: sample.at)
         let isOver =
-            self.samples.count > self.limits.samplesMax || self.sampleBytes > self.limits.bytesMax
+            self.samples.count > self.limits.samplesMax
+            || self.samples.byteCount > self.limits.bytesMax
         // Drop in batches, to avoid shifting the array on every append.
         if isOver { self.dropOldestSamples(self.samples.count / 8 + 1) }
         return bytes
     }
 
     private mutating func dropOldestSamples(_ count: Int) {
-        for sample in self.samples.prefix(count) { self.sampleBytes -= sample.bytes.count }
         self.samples.removeFirst(count)
-        let start = self.samples.first?.at ?? 0
+        let start = self.samples.times.first ?? 0
         self.faults.removeAll { $0.to.map { $0 < start } ?? false }
         self.formerMemberships.removeAll { $0.end.at <= start }
     }
@@ -138,7 +131,7 @@ public struct ClusterTimeline: Sendable {
         self.events = self.events.map { reindexer.reindex($0) }
         guard self.formerMemberships.count > self.limits.membershipChangesMax else { return }
         let dropped = self.formerMemberships.removeFirst()
-        self.dropOldestSamples(self.samples.count { $0.at < dropped.end.at })
+        self.dropOldestSamples(self.samples.times.count { $0 < dropped.end.at })
     }
 
     public mutating func addEvent(_ event: TimelineEvent) {
@@ -165,12 +158,12 @@ public struct ClusterTimeline: Sendable {
     // MARK: Serialization
 
     /// The time of the newest sample.
-    public var end: UInt64 { self.samples.last?.at ?? 0 }
+    public var end: UInt64 { self.samples.times.last ?? 0 }
 
     /// Serializes the timeline as JSON, limited to the `last` microseconds.
     public func serialized(last: UInt64 = .max) -> [UInt8] {
         let start = self.end - min(self.end, last)
-        var remaining = self.samples.drop { $0.at < start }
+        var remaining = self.samples.samples(from: start)[...]
         var (samples, changes) = ([[UInt8]](), [[UInt8]]())
         for former in self.formerMemberships where former.end.at > start {
             let recorded = remaining.prefix { $0.at < former.end.at }.map(\.bytes)
@@ -229,6 +222,7 @@ public struct ClusterTimeline: Sendable {
 public struct TimelineLimits: Sendable {
     /// One hour at one sample per second.
     public var samplesMax = 3_600
+    /// The size of the samples before compression.
     public var bytesMax = 16 << 20
     public var eventsMax = 1_000
     /// The fault limit; active faults are never dropped.

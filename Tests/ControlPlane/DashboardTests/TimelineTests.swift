@@ -115,6 +115,27 @@ import Testing
         #expect((85...100).contains(try self.list("moments", film).count))
     }
 
+    @Test("any span of a long recording reads back unchanged, from a fraction of its size")
+    func compressedSamples() throws {
+        var film = self.film()
+        var recorded: [JSONValue] = []
+        var recordedBytes = 0
+        for second in 1...4_000 {
+            var sample = TimelineSample(at: UInt64(second))
+            sample.conflicts = UInt64(second * second % 1_000)
+            let bytes = film.appendSample(sample)
+            recorded.append(try JSONValue(parsing: bytes))
+            recordedBytes += bytes.count
+        }
+        for last in [0, 1, 31, 32, 33, 96, 600, 3_000] {
+            let expected = Array(recorded.suffix(last + 1))
+            #expect(try self.list("moments", film, last: UInt64(last)) == expected)
+        }
+        let kept = try self.list("moments", film)
+        #expect(kept.count <= 3_600 && kept == Array(recorded.suffix(kept.count)))
+        #expect(film.memoryBytes < recordedBytes / 3)
+    }
+
     @Test("details are kept unchanged, and count toward the memory until they are dropped")
     func memory() {
         var limits = TimelineLimits()
