@@ -7,13 +7,19 @@ import Testing
 @Suite("Metrics") struct StoreTests {
     private let metric = Metric("Shop", "m")
 
-    private func values(_ bench: Bench, _ period: Int, _ span: Range<Int>, of metric: Metric? = nil)
+    private func values(
+        _ bench: Bench,
+        _ period: Int,
+        _ span: Range<Int>,
+        of metric: Metric? = nil,
+        statistic: String = "Sum"
+    )
         -> [Double]
     {
         let metric = metric ?? self.metric
         let stat: JSONValue = [
             "Metric": ["Namespace": .string(metric.namespace), "MetricName": .string(metric.name)],
-            "Period": .integer(period), "Stat": "Sum",
+            "Period": .integer(period), "Stat": .string(statistic),
         ]
         let input: JSONValue = [
             "StartTime": .integer(Bench.midnight + span.lowerBound),
@@ -97,6 +103,25 @@ import Testing
         }
         // An unpacked slot takes 48 bytes.
         #expect((900 * 5..<900 * 20).contains(bench.watch.metricBytes))
+    }
+
+    @Test func aLatencyHistogramTakesTwoBytesPerBinAndStaysExact() {
+        var bench = Bench()
+        let latencies = (0..<49).map {
+            Double(LogLinearBuckets.midpoint(ofBucket: 900 + 7 * $0)) / 1e6
+        }
+        // A value that is no bucket's middle lies between the others.
+        let values = (latencies + [10.0 / 3]).sorted()
+        var samples = StatisticSet()
+        for value in values { samples.add(value) }
+        for second in 0..<900 {
+            bench.watch.recordSamples(samples, of: self.metric, at: Bench.time(second))
+        }
+        for (index, value) in values.enumerated() {
+            let found = self.values(bench, 1, 100..<101, statistic: "p\(2 * index + 1)")
+            #expect(found == [value])
+        }
+        #expect(bench.watch.metricBytes < 900 * values.count * 7 / 2)
     }
 
     @Test func theLeastRecentlyWrittenMetricsAreEvictedAtTheLimit() {

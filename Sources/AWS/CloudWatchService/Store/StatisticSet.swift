@@ -166,8 +166,9 @@ extension StatisticSet {
         writer.writeCompactDouble(self.minimum)
         writer.writeCompactDouble(self.maximum)
         bins.writeVarint(UInt64(self.bins.count))
+        var values = BinValueCoder()
         for bin in self.bins {
-            bins.writeCompactDouble(bin.value)
+            values.write(bin.value, to: &bins)
             bins.writeCompactDouble(bin.count)
         }
     }
@@ -184,8 +185,9 @@ extension StatisticSet {
     mutating func decodeBins(from reader: inout ByteReader) throws(DecodingError) {
         let count = try reader.readCount()
         if count > 0 { self.bins.reserveCapacity(count) }
+        var values = BinValueCoder()
         for _ in 0..<count {
-            let value = try reader.readCompactDouble()
+            let value = try values.read(from: &reader)
             self.bins.append(HistogramBin(value: value, count: try reader.readCompactDouble()))
         }
     }
