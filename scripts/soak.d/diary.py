@@ -30,7 +30,7 @@ def an_hour(growth, measure):
     if measure not in growth:
         return "–"
     sign = "+" if growth[measure] >= 0 else ""
-    if measure in ("kept", "stored", "disk"):
+    if measure in ("memory", "kept", "stored", "disk"):
         return sign + text(growth[measure] / trends.MB, "MB")
     return sign + text(growth[measure], digits=0)
 

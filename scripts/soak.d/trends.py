@@ -29,10 +29,13 @@ OTHERS = (Bound("descriptors", 1, hourly=10, noise=12), Bound("threads", 1, hour
 STORED = Bound("stored", MB, hourly=20, noise=20, since=720)
 # Disk use includes the journal's garbage and spare files, which come and go in segments of 4 MB.
 DISK = Bound("disk", MB, hourly=30, noise=64, since=1500)
+# All of a process's memory, with its caches. The longest warm-up is that of CloudWatch's metrics,
+# which keep 15 minutes by the second.
+MEMORY = Bound("memory", MB, hourly=2, noise=2, since=960)
 # A node's allocator keeps what its database's caches have given back.
-NODE = (Bound("kept", MB, hourly=10, noise=20), STORED, DISK, *OTHERS)
+NODE = (MEMORY._replace(noise=4), Bound("kept", MB, hourly=10, noise=20), STORED, DISK, *OTHERS)
 # Supervisor and gateway store nothing.
-PLAIN = (Bound("kept", MB, hourly=10, noise=3), *OTHERS)
+PLAIN = (MEMORY, Bound("kept", MB, hourly=10, noise=3), *OTHERS)
 
 
 def bounds(name):
@@ -99,7 +102,7 @@ def slows_down(thirds):
 
 def told():
     """The bounds in words."""
-    words = {"kept": "memory", "stored": "data", "disk": "disk"}
+    words = {"memory": "memory", "kept": "memory without caches", "stored": "data", "disk": "disk"}
     return ", ".join(
         f"{bound.hourly} MB of {words[bound.measure]}"
         if bound.unit == MB else f"{bound.hourly} {bound.measure}"

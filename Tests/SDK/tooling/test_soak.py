@@ -229,6 +229,14 @@ def test_data_that_grow_are_told_from_logs_that_wait_for_a_flush(more, excess):
     assert trends.judged("us-east-1-a", [taken])[1] == excess
 
 
+@pytest.mark.parametrize("name", ["supervisor", "gateway", "us-east-1-a"])
+@pytest.mark.parametrize("hourly, excess", [(0, []), (1, []), (11, ["memory"])])
+def test_a_cache_that_fills_for_hours_is_growth(name, hourly, excess):
+    waves = life(60, lambda minute: min(15, minute) + 3 * minute % 4 + hourly * minute / 60)
+    taken = [one._replace(memory=one.kept, kept=0) for one in waves]
+    assert trends.judged(name, [taken])[1] == excess
+
+
 def test_restarts_hide_no_growth():
     lives = [life(9, lambda minute: 5 + 4 * minute, start) for start in (0, 600, 1200)]
     growth, excess = trends.judged("us-east-1-a", lives)
