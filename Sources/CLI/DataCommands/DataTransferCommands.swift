@@ -91,11 +91,12 @@ public enum DataTransferCommands {
         --write-mapping FILE: save the proposed mapping for editing and exit; - prints it
         --mapping FILE: use this mapping of keys, indexes and types; start from --write-mapping
         --from NAME: the table or member of a JSON file that has the items; . for the outer object
+        --rows-only: ignore SQL statements that change rows, and the conditions of put requests
         --dry-run: report the rows that would be rejected; import nothing
         --format FORMAT: json, dynamodb-json, csv, sqlite, sqlite-dump, postgres, mysql or sql
         --delimiter CHARACTER: CSV delimiter, or "tab" (default: detected)
         --no-header: the first CSV row is data; columns are named column1, column2 and so on
-        --skip-rows N: number of lines before the CSV header (default: titles are detected)
+        --skip-rows N: lines before the CSV header; 0 if it is the first (default: detected)
         --quote STYLE: double if quotes enclose CSV fields, none if they are text
         --spaces MODE: trim or keep spaces around CSV fields (default: trim if the header has them)
         --decimal SEPARATOR: point for CSV numbers such as 1,200.5, or comma for 1.200,5

@@ -12,6 +12,8 @@ public struct ImportInput: Sendable {
     var encoding = TextEncoding.detected
     /// The table or member of a JSON file that `--from` selects.
     public var from: String?
+    /// Whether `--rows-only` accepts statements and conditions that an import does not apply.
+    public var isRowsOnly = false
     /// The warnings about an export's files.
     private(set) var warnings: [String] = []
 

@@ -73,6 +73,10 @@ public protocol ImportSource: AnyObject {
     var warnings: [String] { get }
     /// The table to which the file's requests write, if it consists of such requests.
     var destination: ImportDestination? { get }
+    /// The first statement, such as `REPLACE`, that decides between rows with equal keys.
+    var firstUpsert: UnappliedWrite? { get }
+    /// The first condition of a put request, among the rows that have been read.
+    var firstCondition: UnappliedWrite? { get }
 
     /// Passes each row to `take`, from the first, until it returns false.
     func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError)
@@ -80,6 +84,8 @@ public protocol ImportSource: AnyObject {
 
 extension ImportSource {
     public var destination: ImportDestination? { nil }
+    public var firstUpsert: UnappliedWrite? { nil }
+    public var firstCondition: UnappliedWrite? { nil }
 }
 
 /// The kinds of file that are read, by the names that `--format` takes.

@@ -46,8 +46,28 @@ import Testing
         #expect(self.warns(imported, warning), "\(imported.warnings)")
     }
 
+    @Test(
+        "a first row that looks like data is not taken for the header",
+        arguments: [
+            "1,Ada\n2,Bob\n", "196,242,3\n186,302,3\n", "ada@example.com,Ada\n", "Ada,true\n",
+            "u1,Ada\nu2,Bob\nu10,Cy\n", "Ada,London\nBob,London\nCy,Rome\nDi,London\n",
+            "3f2b8c1e-9a4d-4e6f-8b1a-7c5d2e9f0a3b,Ada\n", "Ada\t2026-01-05\nBob\t2026-01-06\n",
+        ]
+    )
+    func missingHeader(text: String) throws {
+        let failure = Imported.failure(text, as: "csv")
+        #expect(failure.contains(":1: the file seems to have no header"))
+        #expect(failure.contains("--no-header") && failure.contains("--skip-rows 0"))
+        let imported = try self.read(text) { $0.hasHeader = false }
+        #expect(imported.items.count == text.split(separator: "\n").count)
+    }
+
     @Test("flags settle the header") func header() throws {
-        #expect(self.warns(try self.read("1,Ada\n2,Bob\n"), "--no-header"))
+        let years = "land,2025\nChad,7\n"
+        #expect(
+            try self.read(years) { $0.skippedLines = 0 }.items == [["land": "Chad", "2025": 7]]
+        )
+        #expect(try self.read(years) { $0.keyColumns = ["land"] }.items.count == 1)
         let bare = try self.read("1,Ada\n2,Bob\n") { $0.hasHeader = false }
         #expect(
             bare.items == [["column1": 1, "column2": "Ada"], ["column1": 2, "column2": "Bob"]]

@@ -103,10 +103,33 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
             let reading = try Reading(text)
             #expect(reading.destination == nil && reading.items.count == 1)
         }
-        let update = try Reading("{'TableName':'T','Key':\(a),'UpdateExpression':'REMOVE n'}")
-        #expect(update.destination == nil && update.logEvents.contains("are not run"))
-        #expect(try Reading("{'TableName':'T','KeySchema':[]}").logEvents.contains("table create"))
-        #expect(try Reading("[{'Statement':'insert into T'}]").logEvents.contains("atoll sql"))
+    }
+
+    @Test(
+        "a request without an item is refused, unless --from declares it one",
+        arguments: [
+            "{'TableName':'T','Key':\(a)}", "{'TableName':'T','Key':{'pk':'a'}}",
+            "{'TableName':'T','Key':\(a),'UpdateExpression':'REMOVE n'}", "{'TableName':'T'}",
+            "{'TableName':'T','KeyConditionExpression':'pk = :a'}", "{'T':{'Keys':[\(a)]}}",
+            "{'RequestItems':{'T':{'Keys':[\(a)],'ConsistentRead':true}}}",
+            "{'TransactItems':[{'Get':{'TableName':'T','Key':\(a)}}]}",
+            "[{'Get':{'TableName':'T','Key':\(a)}}]", "{'TableName':'T','KeySchema':[]}",
+            "[{'Statement':'insert into T'}]", "{'Statements':[{'Statement':' SELECT * FROM T'}]}",
+        ]
+    )
+    func itemlessRequest(text: String) throws {
+        let error = try Reading(text).error
+        #expect(error.contains("holds no item") && error.contains("--from ."))
+        #expect(try Reading(text, from: ".").items.count == 1)
+    }
+
+    @Test("a later request without an item is rejected, and data like a request is not")
+    func itemlessRecord() throws {
+        let mixed = try Reading("{'pk':'a'}\n{'TableName':'T','Key':{'pk':'b'}}")
+        #expect(mixed.items == [["pk": "a"]] && mixed.rejections.count == 1)
+        for text in ["{'TableName':'T','rows':3}", "{'Statement':'SELECT 1','ms':3}"] {
+            #expect(try Reading(text).items.count == 1)
+        }
     }
 
     @Test("an item that resembles a wrapper stays an item") func keepsItems() throws {

@@ -143,30 +143,14 @@ import UserText
         let found = try Imported(dump, as: "sql")
         #expect(found.items == [["id": 1, "s": "new", "n": 7], ["id": 2, "s": "new", "n": 8]])
         #expect(found.warnings.joined().contains("line 3: t.at is omitted"))
-        #expect(found.warnings.contains("line 4: COPY with a file is ignored"))
         #expect(found.rejections.count == 1)
-    }
-
-    @Test func aLaterDefaultIsReported() throws {
-        let dump = """
-            CREATE TABLE public.t (id int PRIMARY KEY, n int, s text DEFAULT 'old');
-            ALTER TABLE t ALTER COLUMN n SET DEFAULT nextval('q');
-            ALTER TABLE t ALTER s SET DEFAULT 'new';
-            INSERT INTO t (id) VALUES (1);
-            """
-        #expect(
-            try self.read(dump.utf8).logEvents == """
-                line 3: ALTER TABLE … SET DEFAULT is ignored
-                line 4: t.n is omitted: its value is an expression
-                """
-        )
     }
 
     @Test func noStatementIsLostSilently() throws {
         let start = Self.mysql + "CREATE TABLE t (a int PRIMARY KEY);\nINSERT INTO t VALUES (1)"
-        let joined = try self.read((start + ";\u{FEFF}INSERT INTO t VALUES (2); INSRT t;").utf8)
+        let joined = try self.read((start + ";\u{FEFF}INSERT INTO t VALUES (2);").utf8)
         #expect(joined.items == [["a": 1], ["a": 2]])
-        #expect(joined.logEvents == "line 3: INSRT is ignored")
+        #expect(Imported.failure(start + "; INSRT t;", as: "sql").contains(":3: INSRT can change"))
         let failure = Imported.failure(start + "\nINSERT INTO t VALUES (2);", as: "sql")
         #expect(failure.contains(":3:1: an INSERT begins inside"))
     }
@@ -179,6 +163,8 @@ import UserText
             DELETE FROM \(name); INSERT INTO \(name) VALUES('t',1);
             """
         #expect(try self.read(dump.utf8).items == [["id": 1]])
+        let dataOnly = "INSERT INTO t VALUES(1); INSERT INTO sqlite_sequence VALUES('t',1);"
+        #expect(try self.read(dataOnly.utf8).items == [["column1": 1]])
     }
 
     @Test func declaredEncodings() throws {

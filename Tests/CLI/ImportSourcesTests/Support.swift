@@ -24,10 +24,17 @@ struct Imported {
     var rejections: [String] = []
     var warnings: [String] = []
 
-    init(path: String, mapping yaml: String? = nil, key: [String] = [], csv: CSVOptions = .init())
+    init(
+        path: String,
+        mapping yaml: String? = nil,
+        key: [String] = [],
+        csv: CSVOptions = .init(),
+        isRowsOnly: Bool = false
+    )
         throws
     {
-        let input = try ImportInput(path)
+        var input = try ImportInput(path)
+        input.isRowsOnly = isRowsOnly
         let format = try FileFormat(of: input)
         let source = try format.openSource(input, csv: csv)
         self.warnings = source.warnings

@@ -48,6 +48,7 @@ struct ImportCommand {
             encoding: try self.command.parseEncoding()
         )
         input.from = self.command.optionValue("--from")
+        input.isRowsOnly = self.command.hasOption("--rows-only")
         let (source, mapping) = try self.openSourceAndMapping(input)
         var json: JSONValue = [
             "table": .string(mapping.table), "format": .string(source.format.rawValue),
@@ -69,6 +70,7 @@ struct ImportCommand {
         self.printPlan(input: input, source: source, mapping: mapping)
         let shown = source.warnings
         let tally = try self.convertRows(from: source, mapping: mapping, staging: load?.staging)
+        try self.rejectUnappliedWrites(of: source, in: input, tally: tally)
         let warnings =
             source.warnings + tally.warnings
             + self.describeOtherDestination(of: source, table: mapping.table)
@@ -100,11 +102,37 @@ struct ImportCommand {
         return tally.items == tally.rows && rejected == 0 ? ExitCode.success : ExitCode.inconclusive
     }
 
+    /// Throws if the result depends on a conflict rule or a condition, which imports do not apply.
+    private func rejectUnappliedWrites(
+        of source: any ImportSource,
+        in input: ImportInput,
+        tally: ImportStatistics
+    ) throws(ClusterError) {
+        guard !input.isRowsOnly else { return }
+        if let upsert = source.firstUpsert, tally.repeated > 0 {
+            throw upsert.makeError(
+                in: input,
+                effect: "decides between rows with equal keys, but this file is not executed",
+                advice: "Load the file into its database, and import a dump of that"
+            )
+        }
+        if let condition = source.firstCondition, self.existing != nil || tally.repeated > 0 {
+            throw condition.makeError(
+                in: input,
+                effect: "is not evaluated, so its put could replace an item that it protects",
+                advice: "Run the requests with the AWS CLI"
+            )
+        }
+    }
+
     /// Reads the file's columns, and maps them to attributes.
     private mutating func openSourceAndMapping(_ input: ImportInput) throws(ClusterError) -> (
         any ImportSource, ImportMapping
     ) {
         var options = try CSVOptions(self.command)
+        options.keyColumns =
+            self.existing?.json.arrayMember("KeySchema").map { $0.stringMember("AttributeName") }
+            ?? (self.command.optionValue("--key") ?? "").split(separator: ",").map(String.init)
         let source = try self.openSource(input, options: options)
         if let table = try self.findDestination(of: source) { self.existing = table }
         do { return (source, try self.loadOrProposeMapping(for: source)) } catch {
@@ -268,7 +296,7 @@ struct ImportCommand {
             ]
         let options =
             flags.flatMap { name in self.command.optionValue(name).map { [name, $0] } ?? [] }
-            + CSVOptions.switches.filter { self.command.hasOption($0) }
+            + (CSVOptions.switches + ["--rows-only"]).filter { self.command.hasOption($0) }
         let line =
             ["atoll", "table", "import", self.command.positionals[0], "--mapping", path] + options
         self.reporter.printText(

@@ -3,7 +3,8 @@ import UserText
 
 /// The dialect and the header of a CSV file, from the user's flags and the first rows.
 ///
-/// Every guess that changes the result adds a warning with the flag that overrides it.
+/// Every guess that changes the result adds a warning with the flag that overrides it. A header
+/// that seems to be data is an error instead.
 struct CSVLayout {
     private typealias Record = CSVRecordReader.Record
 
@@ -50,14 +51,27 @@ struct CSVLayout {
         }
         self.hasTrailingDelimiters = longer * 2 >= rows.count
         if options.delimiter == nil, row.fields.count == 1 { self.suggestDelimiter(rows) }
-        if options.hasHeader, options.skippedLines == nil,
-            let value = row.fields.first(where: CSVValue.isUnlikelyColumnName)
-        {
-            self.warnings.append(
-                "line \(row.line) is read as the header, but \(CSVValue.quoted(value)) looks like "
-                    + "data; if the file has no header: --no-header"
-            )
+        if options.hasHeader, options.skippedLines == nil {
+            try self.rejectDataAsHeader(above: rows.dropFirst(), in: input, options: options)
         }
+    }
+
+    /// Throws if the header seems to be a row of data, which the import would lose.
+    private func rejectDataAsHeader(
+        above rows: ArraySlice<Record>,
+        in input: ImportInput,
+        options: CSVOptions
+    ) throws(ClusterError) {
+        guard !self.header.contains(where: { options.keyColumns.contains(String(utf8: $0)) }),
+            let value = CSVHeaderCheck.dataField(in: self.header, above: rows.map(\.fields))
+        else { return }
+        let skipped = "--skip-rows \(self.headerLine - 1)"
+        throw InputStream(input).makeError(
+            "the file seems to have no header: \(CSVValue.quoted(value)) looks like data",
+            line: self.headerLine,
+            hint: "If this line is the header: \(skipped). If it is data: "
+                + (self.headerLine > 1 ? "\(skipped) --no-header" : "--no-header")
+        )
     }
 
     private static func validateFirstRow(_ row: Record, in input: ImportInput, isHeader: Bool)

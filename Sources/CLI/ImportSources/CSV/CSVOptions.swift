@@ -4,6 +4,8 @@ public struct CSVOptions: Sendable {
     /// The number of lines before the header.
     public var skippedLines: Int?
     public var hasHeader = true
+    /// The names of the key's columns; a row that has one of them is the header.
+    public var keyColumns: [String] = []
     public var hasQuotes: Bool?
     public var trimsSpaces: Bool?
     /// The decimal separator, a point or a comma; the other one then groups thousands.

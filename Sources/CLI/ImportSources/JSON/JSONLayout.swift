@@ -70,12 +70,13 @@ struct JSONLayout {
             } else {
                 (self.shape, self.models) = (.member(from), [])
             }
+        } else if let request = ItemlessRequest(first) {
+            throw request.makeError(file: input.name)
         } else if self.shape == .records {
             try Self.rejectNonItemExportFile(first, name: input.name)
             if !isArray, JSONRecord(first, isTyped: nil).table == nil {
                 try self.findItemList(in: first, isAlone: isAlone, name: input.name)
             }
-            if let warning = Self.describeOtherRequest(first) { self.warnings.append(warning) }
         }
         self.isBatch =
             self.shape == .requestItems
@@ -124,22 +125,6 @@ struct JSONLayout {
                 hint: "Import the folder that contains it."
             )
         }
-    }
-
-    /// Returns a warning for a request that is imported as data, because it holds no item.
-    private static func describeOtherRequest(_ first: JSONValue) -> String? {
-        let table = first["Table"] ?? first
-        if table["TableName"]?.string != nil, table["KeySchema"]?.array != nil {
-            return "this is a table's definition, and not its items; to create that table: "
-                + "atoll table create FILE"
-        }
-        if first["TableName"]?.string != nil, first["Key"]?.isTypedItem == true {
-            return "requests with a Key are imported as data, and are not run; to run them, use "
-                + "the AWS CLI"
-        }
-        let request = (first["Statements"] ?? first["TransactStatements"])?.array?.first ?? first
-        guard request["Statement"]?.string?.prefix(7).uppercased() == "INSERT " else { return nil }
-        return "PartiQL statements are imported as data, and are not run; to run them: atoll sql"
     }
 
     /// Decides whether a plain object wraps a list of items, or is an item that has a list.

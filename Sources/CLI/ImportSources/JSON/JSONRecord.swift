@@ -14,6 +14,11 @@ struct JSONRecord {
     /// The members beside the item that hold data or a condition.
     var ignored: [String] = []
 
+    /// The member that makes the put conditional, if there is one.
+    var condition: String? {
+        self.ignored.first { $0 == "ConditionExpression" || $0 == "Expected" }
+    }
+
     init(item: Result<JSONValue, RowRejection>) { self.item = item }
 
     /// Unwraps a value; `isTyped` tells whether the file is DynamoDB JSON, if that is known.

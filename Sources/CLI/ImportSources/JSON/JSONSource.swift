@@ -14,6 +14,7 @@ final class JSONSource: ImportSource {
 
     let format: FileFormat
     private(set) var relations: [ImportSourceTable] = []
+    private(set) var firstCondition: UnappliedWrite?
     private let input: ImportInput
     private let layout: JSONLayout
     private var notes: [String] = []
@@ -175,8 +176,11 @@ final class JSONSource: ImportSource {
         }
         do throws(JSONError) {
             let value = try JSONValue(parsing: text.bytes)
-            return layout.isVerbatim
-                ? JSONRecord(item: .success(value)) : JSONRecord(value, isTyped: isTyped)
+            if layout.isVerbatim { return JSONRecord(item: .success(value)) }
+            if layout.shape == .records, let request = ItemlessRequest(value) {
+                return JSONRecord(item: .failure(request.rejection))
+            }
+            return JSONRecord(value, isTyped: isTyped)
         } catch {
             let located = scanner.errorWithFilePosition(error, in: text)
             guard layout.isLines else { throw ClusterError(located) }
@@ -206,6 +210,9 @@ final class JSONSource: ImportSource {
             layout: self.layout,
             isTyped: isTyped
         )
+        if self.firstCondition == nil, let kind = record.condition {
+            self.firstCondition = UnappliedWrite(kind: kind, line: text.line)
+        }
         for name in record.ignored { Self.appendUniqueName(name, to: &self.ignoredMembers) }
         let cells = Result { () throws(RowRejection) in try self.makeCells(from: record.item.get())
         }

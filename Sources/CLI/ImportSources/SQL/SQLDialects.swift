@@ -57,7 +57,17 @@ struct SQLDialects: OptionSet {
             )
         }
         guard dialects.contains(.sqlite), script.lacksSchema != true else { return .sql }
-        guard let (line, value) = script.changedValue else { return .sqliteDump }
+        guard let (line, value) = script.changedValue else {
+            guard let change = script.firstChange else { return .sqliteDump }
+            guard !input.isRowsOnly else { return .sql }
+            // SQLite compares text differently, and here runs neither cascades nor triggers.
+            throw change.makeError(
+                in: input,
+                effect: "can change the rows, and the SQL dialect is unknown",
+                advice:
+                    "To execute it in SQLite, without cascades and triggers: --format sqlite-dump"
+            )
+        }
         guard let computedLine = script.computedLine else { return .sql }
         throw lexer.stream.makeError(
             "cannot determine the SQL dialect: SQLite would round or convert \(value)",

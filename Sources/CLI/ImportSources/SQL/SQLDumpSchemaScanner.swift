@@ -9,6 +9,7 @@ struct SQLDumpSchemaScanner {
     /// The first line whose text is not UTF-8, and the character set declared there.
     private(set) var invalidText: (line: Int, declared: String?)?
     private(set) var lexer: SQLLexer
+    private(set) var changes: SQLChangeDetector
     private let format: FileFormat
     private var warned: Set<String> = []
     /// The undeclared tables whose rows name no columns.
@@ -21,7 +22,7 @@ struct SQLDumpSchemaScanner {
     /// With `stopsAtInvalidText`, it stops at text that must be read in a declared character set.
     init(_ lexer: SQLLexer, format: FileFormat, stopsAtInvalidText: Bool) throws(ClusterError) {
         (self.lexer, self.format, self.schema) = (lexer, format, SQLDumpSchema(format: format))
-        var changes = 0
+        self.changes = SQLChangeDetector(format: format)
         while let statement = try self.lexer.nextStatement() {
             if statement.hasNonASCII { self.hasNonASCII = true }
             let cursor = SQLTokenCursor(rest: statement.tokens[...], format: format)
@@ -37,6 +38,9 @@ struct SQLDumpSchemaScanner {
                     "an INSERT begins inside this statement",
                     hint: "Check for a missing semicolon or a stray character."
                 )
+            } else if format == .sql, statement.isOnSQLiteTable {
+                // A data-only dump of SQLite includes its counters and statistics.
+                continue
             } else if let insert = SQLInsert(cursor) {
                 try self.checkRows(of: insert, in: statement)
             } else if statement.starts(with: "INSERT") {
@@ -44,24 +48,15 @@ struct SQLDumpSchemaScanner {
                     "cannot read the table name of this INSERT",
                     hint: "Write names without quotes, or in double quotes."
                 )
-            } else if statement.starts(with: "UPDATE") || statement.starts(with: "DELETE") {
-                changes += 1
             } else {
+                self.changes.observe(statement, schema: self.schema)
                 do throws(RowRejection) { try self.schema.applyDDL(cursor) } catch {
                     throw self.makeError(error.reason)
-                }
-                if let kind = statement.unsupportedChange {
-                    self.warn("\(kind) is ignored", line: statement.line)
                 }
             }
             if stopsAtInvalidText, self.invalidText?.declared != nil { return }
         }
         self.inferUndeclaredTypes()
-        if changes > 0 {
-            self.warnings.append(
-                "UPDATE and DELETE statements are ignored: the file has \(changes)"
-            )
-        }
         self.warnings += self.lexer.warnings
     }
 
@@ -182,6 +177,10 @@ struct SQLDumpSchemaScanner {
                 )
             }
         }
+        let omitsKey = self.schema.tables[table].key.contains { key in
+            !columns.contains { $0.name.lowercased() == key.lowercased() }
+        }
+        self.changes.observe(insert, into: table, omitsKey: omitsKey, line: statement.line)
         guard insert.hasUnreadRows else { return }
         throw self.makeError(
             "cannot read all rows of this INSERT",
@@ -203,6 +202,9 @@ struct SQLDumpSchemaScanner {
         var name: String { "\(self.schema.tables[table].name).\(column.name)" }
         switch literal {
         case .word("DEFAULT"):
+            if let position = self.schema.position(ofColumn: column.name, in: table) {
+                self.changes.observeUseOfDefault(ofColumn: position, in: table)
+            }
             switch column.defaultValue {
             case .computed:
                 self.warn("\(name) is omitted: its value is an expression", line: line)

@@ -9,6 +9,7 @@ final class SQLDumpSource: ImportSource {
     let format: FileFormat
     private(set) var warnings: [String] = []
     private(set) var relations: [ImportSourceTable] = []
+    private(set) var firstUpsert: UnappliedWrite?
     private var input: ImportInput
     /// The character set of a MySQL dump's text, which is decoded value by value to spare blobs.
     private var codePage: TextEncoding?
@@ -53,6 +54,20 @@ final class SQLDumpSource: ImportSource {
                 "read as UTF-8, although it declares \(name); override with --encoding"
             ]
         }
+        if let change = survey.changes.firstChange {
+            guard input.isRowsOnly else {
+                throw change.makeError(
+                    in: input,
+                    effect: "can change the rows, but this file is not executed",
+                    advice: "Load the file into its database, and import a dump of that"
+                )
+            }
+            self.warnings.append(
+                "only inserted rows are read: \(change.kind) in line \(change.line) and any later "
+                    + "changes are ignored"
+            )
+        }
+        self.firstUpsert = survey.changes.firstUpsert
         self.warnings += survey.warnings
         self.schema = survey.schema
         (self.relations, self.relationOfTable) = self.schema.makeRelations()

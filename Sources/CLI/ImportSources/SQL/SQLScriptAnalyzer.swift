@@ -9,11 +9,16 @@ struct SQLScriptAnalyzer {
     private(set) var changedValue: (line: Int, text: String)?
     /// The first line that only execution reads correctly.
     private(set) var computedLine: Int?
+    /// Observes only inserts, updates and deletions.
+    private var changes = SQLChangeDetector(format: .sql)
     private(set) var schema = SQLDumpSchema(format: .sql)
     /// Whether an `INSERT` precedes every `CREATE`, which SQLite rejects; nil before either.
     private(set) var lacksSchema: Bool?
     /// Whether `sqlite3` wrote the file, whose long decimals stand for doubles.
     private var isSQLiteDump: Bool?
+
+    /// The first `UPDATE` or `DELETE` of inserted rows, whose effect depends on the dialect.
+    var firstChange: UnappliedWrite? { self.changes.firstChange }
 
     mutating func analyze(_ statement: SQLLexer.Statement) {
         self.isSQLiteDump =
@@ -29,8 +34,10 @@ struct SQLScriptAnalyzer {
         guard self.isSQLiteDump == false else { return }
         let isParsed: Bool
         if let insert = SQLInsert(cursor) {
+            self.changes.observeRows(in: insert.table)
             isParsed = self.analyze(insert, line: statement.line)
         } else if statement.starts(with: "UPDATE") || statement.starts(with: "DELETE") {
+            self.changes.observe(statement, schema: self.schema)
             isParsed = false
             for token in statement.tokens {
                 self.checkForLossyConversion(token, column: .init(name: ""), line: statement.line)

@@ -131,12 +131,27 @@ struct SQLTokenCursor {
 
 /// An `INSERT`, `REPLACE` or `COPY … FROM stdin` statement.
 struct SQLInsert {
+    /// What a database does with a row whose key exists.
+    enum ConflictRule {
+        case replace, ignore, update
+
+        var title: String {
+            switch self {
+            case .replace: "REPLACE"
+            case .ignore: "an INSERT that skips conflicts"
+            case .update: "an INSERT that updates on conflict"
+            }
+        }
+    }
+
     let table: String
     let columns: [String]?
     let isCopy: Bool
     /// Whether the rows are a `VALUES` list, or `COPY` data without options.
     let isSupported: Bool
     private var cursor: SQLTokenCursor
+    /// The rule that the keywords before the table's name give.
+    private let leadingRule: ConflictRule?
 
     init?(_ statement: SQLTokenCursor) {
         var cursor = statement
@@ -149,6 +164,9 @@ struct SQLInsert {
         where !self.isCopy {
             cursor.consume(word)
         }
+        let keywords = statement.rest[..<cursor.rest.startIndex].map(\.keyword)
+        self.leadingRule =
+            keywords.contains("REPLACE") ? .replace : keywords.contains("IGNORE") ? .ignore : nil
         guard let table = cursor.readTableName() else { return nil }
         (self.table, self.columns) = (table, cursor.readIdentifierList())
         cursor.consume("OVERRIDING", "SYSTEM", "VALUE")
@@ -174,4 +192,13 @@ struct SQLInsert {
 
     /// Whether a clause such as `ON CONFLICT` follows the rows, once all are taken.
     var hasClause: Bool { !self.cursor.rest.isEmpty }
+
+    /// The statement's rule for existing keys, once all rows are taken; nil if they are an error.
+    var conflictRule: ConflictRule? {
+        let rest = self.cursor
+        if rest.tokensAfter("DO", "UPDATE") != nil || rest.tokensAfter("KEY", "UPDATE") != nil {
+            return .update
+        }
+        return rest.tokensAfter("DO", "NOTHING") != nil ? .ignore : self.leadingRule
+    }
 }
