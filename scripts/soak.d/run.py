@@ -55,6 +55,8 @@ class SoakCluster(Cluster):
             path = HOME / "topologies" / f"{settings.topology}.yaml"
         text = path.read_text()
         super().__init__(settings, path.name)
+        # A soak tests the default durability, which syncs.
+        self.environment.pop("ATOLL_SCRATCH", None)
         missing = [
             f"{key}: {value}\n" for key, value in STREAM_SETTINGS.items()
             if not re.search(f"^{key}:", text, re.MULTILINE)]
