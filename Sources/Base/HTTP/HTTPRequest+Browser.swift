@@ -12,7 +12,7 @@ extension HTTPRequest {
         !self.hasHost || HTTPAuthority.isLoopback(bytes[self.host])
     }
 
-    /// Who may have sent the request. An SDK's POST takes only the first line.
+    /// Who may have sent the request; an SDK's POST returns at the first check.
     @inline(__always)
     public func sender(_ bytes: @autoclosure () -> [UInt8]) -> RequestSender {
         guard self.isFromBrowser || self.isGetOrHead else { return .program }

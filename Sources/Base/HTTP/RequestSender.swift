@@ -15,14 +15,15 @@ public enum RequestSender: Equatable, Sendable {
 
     /// The `Via` value with which a gateway marks a request that it has admitted.
     ///
-    /// A page cannot set that header. Other values do not count, because a browser's proxy adds one.
+    /// A page cannot set that header. Other values do not count, because proxies add their own.
     public static let admittedVia = "1.1 atoll"
 
     /// Why a server that serves no other origin rejects the request; nil if it serves it.
     public var rejection: String? {
         switch self {
         case .program, .sameOrigin: nil
-        case .loopbackPage, .foreignPage: "Requests from web pages of other origins are not allowed."
+        case .loopbackPage, .foreignPage:
+            "Requests from web pages of other origins are not allowed."
         case .possiblePage:
             "A web page could have sent this GET by DNS rebinding. Use the host name localhost, "
                 + "or add the header Via: \(Self.admittedVia)"

@@ -12,7 +12,7 @@ extension SupervisorAPI {
         "/v1/ready",
         "Succeeds while the cluster accepts faults, even during an outage. Needs no token."
     )
-    /// The link can hold the API token. Only the cluster's owner may send a POST, on loopback.
+    /// A POST, which only the cluster's owner may send, because the link can hold the API token.
     public static let dashboardLink = Route<NoParameters, DashboardLink>(.post, "/v1/link", "")
     public static let shutdown = Route<NoParameters, ShutdownResponse>(
         .post,
