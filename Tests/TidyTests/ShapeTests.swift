@@ -87,7 +87,7 @@ import Testing
         let pages = try ["docs", "Sources", "Tests/SDK/facts", "scripts/bench.d"]
             .flatMap { try SourceTree.files(below: $0, ending: ".md") }.map(\.path)
         #expect(pages.contains("docs/reference/faults.md"))
-        for page in ["README.md", "Tests/README.md"] + pages {
+        for page in ["README.md", "CHANGELOG.md", "Tests/README.md"] + pages {
             let url = SourceTree.root.appendingPathComponent(page)
             let text = try String(contentsOf: url, encoding: .utf8)
             var inCode = false

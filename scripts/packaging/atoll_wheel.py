@@ -95,7 +95,7 @@ def members(tree: Path) -> dict[str, bytes]:
     paths[f"{scripts}/atoll"] = tree / "bin/atoll"
     paths[f"{scripts}/with-atoll"] = ROOT / "scripts/packaging/with-atoll"
     manual = f"{release_name()}.data/data/share/doc/atoll"
-    for path in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*"))]:
+    for path in [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*"))]:
         if path.is_file():
             paths[f"{manual}/{path.relative_to(ROOT)}"] = path
     # Not share/atoll: the binary would prefer its topologies to those of the user's directory.

@@ -1,4 +1,4 @@
-"""Links and anchors work in the installed package, which has only README.md and docs/."""
+"""Links and anchors work in the installed package, which has only two top pages and docs/."""
 
 import re
 
@@ -6,6 +6,8 @@ import pytest
 
 from manual.test_pages import DOCS, PAGES, README
 from manual.test_pages_commands import BLOCK
+
+CHANGELOG = README.with_name("CHANGELOG.md")
 
 
 def links(text):
@@ -28,7 +30,9 @@ def problem(page, link):
     # The README says that this link needs a clone.
     if (page, link) == (README, "Sources/README.md"):
         return None
-    if target != README.resolve() and not target.is_relative_to(DOCS.resolve()):
+    if target not in (README.resolve(), CHANGELOG.resolve()) and not target.is_relative_to(
+        DOCS.resolve()
+    ):
         return "not in the package"
     if anchor and anchor not in anchors(target):
         return "no such heading"
@@ -38,7 +42,7 @@ def problem(page, link):
 def test_every_link_works():
     broken = [
         f"{page.relative_to(README.parent)}: {link}: {reason}"
-        for page in PAGES
+        for page in [*PAGES, CHANGELOG]
         for link in links(page.read_text())
         if (reason := problem(page, link))
     ]
