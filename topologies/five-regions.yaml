@@ -10,7 +10,6 @@ regions:
   - sa-east-1
 
 replication-factor: 3
-durability: process
 
 network:
   latency: aws

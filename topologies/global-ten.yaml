@@ -15,7 +15,6 @@ regions:
   - ap-northeast-1    # Tokyo
 
 replication-factor: 3
-durability: process
 
 network:
   latency: aws

@@ -5,7 +5,6 @@ regions:
   - us-east-1
 
 replication-factor: 3
-durability: process
 
 # One-way latency between zones. AWS zones are 0.1 to 1.5 ms apart.
 # network:

@@ -20,8 +20,9 @@ regions:
 # Replicas of every item within each region. Three survive the loss of one node.
 replication-factor: 3
 
-# An acknowledged write survives kill -9 with `process`, and a power cut too with `disk`.
-durability: process
+# An acknowledged write survives a power cut with `disk`. `process` is faster, and survives only
+# kill -9. Default: disk, except for the temporary clusters of experiments and test suites.
+# durability: disk
 
 # Timestamps for last-writer-wins. With `hybrid` (hybrid logical clocks), a write wins over any write
 # it has seen, despite clock skew. With `wall`, a skewed clock can make newer writes lose.

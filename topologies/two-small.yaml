@@ -9,7 +9,6 @@ regions:
     nodes: 1
 
 replication-factor: 1
-durability: process
 
 network:
   latency: aws

@@ -70,7 +70,8 @@ class Cluster:
         self.offset = settings.port_offset
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=f"atoll-{self.name}-"))
         self.environment = dict(
-            os.environ, ATOLL_HOME=str(HOME), ATOLL_DIR=str(self.directory), NO_COLOR="1")
+            os.environ, ATOLL_HOME=str(HOME), ATOLL_DIR=str(self.directory), NO_COLOR="1",
+            ATOLL_SCRATCH=str(self.directory))
         # More words for `atoll up`.
         self.options = []
         self.is_kept = False

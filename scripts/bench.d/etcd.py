@@ -109,7 +109,7 @@ def compare(settings, durability):
         directory = pathlib.Path(name)
         topology = directory / "topology.yaml"
         text = (HOME / "topologies" / "one-region.yaml").read_text()
-        topology.write_text(text.replace("durability: process", f"durability: {durability}"))
+        topology.write_text(f"{text}\ndurability: {durability}\n")
         parent = "/dev/shm" if durability == "process" else None
         with Cluster(settings, str(topology)) as cluster, Etcd(parent) as etcd:
             region = cluster.regions[0]

@@ -54,7 +54,8 @@ struct KeyStore {
         let file = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw self.failure }
         defer { close(file) }
-        guard Files.write(bytes, to: file), fsync(file) == 0, rename(temporary, self.path) == 0
+        guard Files.write(bytes, to: file), fsync(file) == 0, rename(temporary, self.path) == 0,
+            (try? Files.syncName(of: self.path)) != nil
         else {
             throw self.failure
         }

@@ -76,9 +76,7 @@ struct StagedSnapshot {
         }
         try Self.checkFreeDiskSpace(toStart: staged)
         // The previous data is deleted as soon as the cluster serves from these files.
-        if self.topology.durability == .disk {
-            try convertingToClusterError { try Files.syncTree(staged.path) }
-        }
+        try convertingToClusterError { try Files.syncTree(staged.path) }
     }
 
     /// Rejects a load whose nodes could not start, because the previous data stays until they do.

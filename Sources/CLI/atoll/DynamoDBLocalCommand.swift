@@ -212,6 +212,7 @@ struct DynamoDBLocalCommand {
         if self.options.isInMemory {
             let root = try TemporaryDataDirectory.create()
             setenv("ATOLL_DIR", root.path, 1)
+            setenv(ScratchFolders.variable, root.path, 1)
             let location =
                 root.isInMemory
                 ? "in memory" : "on disk (\(HostSystem.memoryFolder) has too little room)"

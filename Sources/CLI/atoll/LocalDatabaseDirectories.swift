@@ -45,7 +45,7 @@ struct LocalDatabaseDirectories: LocalDatabaseProvider {
                 && (number == 0 || Files.isMissing(directory.nodesDirectory))
             {
                 try Files.createDirectory(directory.path)
-                try Files.writeDurably(identity, to: owners[number])
+                try Files.write(identity, to: owners[number])
                 return number
             }
         } catch {

@@ -62,6 +62,7 @@ enum NodeCommand {
         options.gatewayFormat = command.optionValue("--gateway-format").flatMap { UInt16($0) } ?? 0
         options.clusterKey = command.optionValue("--cluster-key")
         options.storageKeys = command.optionValue("--storage-keys")
+        options.isTemporary = ScratchFolders.contain(options.data)
         options.isImmediate = command.hasOption("--immediate")
         options.time = try command.parseTimeScale()
         options.traces = try command.parseTraceSettings()

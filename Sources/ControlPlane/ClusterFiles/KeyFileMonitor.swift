@@ -49,6 +49,7 @@ extension Files {
             unlink(path)
             throw error
         }
+        try self.syncName(of: path)
         return true
     }
 }

@@ -61,11 +61,8 @@ public struct BucketLocation: Sendable {
     private let folder: String
     private let address: String?
     private let region: String
-    /// Whether objects that are written to a folder must survive a power cut.
-    private let isSynced: Bool
 
-    public init(folder: String, s3 address: String?, region: String, isSynced: Bool = false) {
-        self.isSynced = isSynced
+    public init(folder: String, s3 address: String?, region: String) {
         self.folder = folder
         self.address = address
         self.region = region
@@ -77,7 +74,7 @@ public struct BucketLocation: Sendable {
             throw BucketError("InvalidBucketName", "The specified bucket is not valid: \(name)")
         }
         guard let address else {
-            return FolderBucket(folder: "\(self.folder)/\(name)", isSynced: self.isSynced)
+            return FolderBucket(folder: "\(self.folder)/\(name)")
         }
         guard let endpoint = LocalhostURL(address) else {
             throw BucketError("Unavailable", "\(address) is not of the form \(LocalhostURL.form)")

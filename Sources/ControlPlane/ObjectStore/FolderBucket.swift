@@ -7,7 +7,6 @@ struct FolderBucket: Bucket {
     private static let pieceBytesMax = 1 << 20
 
     let folder: String
-    let isSynced: Bool
 
     func create() throws(BucketError) {
         try Self.rethrowAsBucketError { () throws(FileError) in
@@ -91,8 +90,7 @@ struct FolderBucket: Bucket {
         let path = try self.filePath(forKey: key)
         try Self.rethrowAsBucketError { () throws(FileError) in
             try Files.createDirectory(Files.parentDirectory(of: path))
-            guard self.isSynced else { return try Files.write(bytes, to: path) }
-            try Files.writeDurably(bytes, to: path)
+            try Files.write(bytes, to: path)
             // The key's folders, the bucket and the folder of all buckets may be new.
             var parent = Files.parentDirectory(of: path)
             for _ in 0...key.utf8.split(separator: UInt8(ascii: "/")).count {

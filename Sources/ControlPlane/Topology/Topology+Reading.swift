@@ -133,8 +133,9 @@ extension TopologyReader {
             nodes: [],
             replicationFactor: factor,
             partitionsPerTable: partitions ?? 4,
+            durability: durability ?? .disk,
             // One host can lose power while the others keep relying on its acknowledgements.
-            durability: durability ?? (hosts.isEmpty ? .process : .disk),
+            temporaryDurability: durability ?? (hosts.isEmpty ? .process : .disk),
             timestamps: timestamps ?? .hybrid,
             defaultRegion: defaultRegion,
             gatewayPort: UInt16(ports.basePort(for: "gateway")),

@@ -4,7 +4,7 @@ public import Primitives
 
 /// The failure that an acknowledged write survives: a process crash or a power loss.
 public enum Durability: String, CaseIterable, Sendable {
-    /// Survives `kill -9`: written to the log, left to the kernel to bring to the disk.
+    /// Survives `kill -9`: writes are acknowledged from the page cache, and synced later.
     case process
     /// Survives a power cut: one sync for all writes of a loop turn, before they are acknowledged.
     case disk
@@ -111,7 +111,10 @@ public struct Topology: Equatable, Sendable {
     public internal(set) var nodes: [Node]
     public internal(set) var replicationFactor: Int
     public internal(set) var partitionsPerTable: Int
+    /// The durability of a cluster that keeps its data.
     public internal(set) var durability: Durability
+    /// The durability of a temporary or simulated cluster, which has another default.
+    public internal(set) var temporaryDurability: Durability
     public internal(set) var timestamps: ConflictTimestampKind
     /// The region for requests whose signature names none.
     public internal(set) var defaultRegion: RegionID

@@ -9,7 +9,7 @@ public struct TopologyEditor {
     private static let originPrefix = "# edited-from: "
 
     private var file: JSONValue
-    private let origin: String
+    private var origin: String
 
     /// Fails if the text is not YAML.
     public init?(_ text: [UInt8]) {
@@ -21,6 +21,22 @@ public struct TopologyEditor {
     /// Whether `copy` is `original` with regions added or removed by an editor.
     public static func isEditedCopy(_ copy: [UInt8], of original: [UInt8]) -> Bool {
         self.origin(of: copy) == TopologyFiles.digest(original)
+    }
+
+    /// Adapts a cluster's copy of a shipped topology, which an earlier release may have written.
+    ///
+    /// A new release's text is no edit by the user, so added and removed regions persist. The copy's
+    /// `durability` is dropped, because no shipped file sets it and the user did not choose it.
+    public static func rebase(_ copy: [UInt8], onto shipped: [UInt8]) -> [UInt8] {
+        guard self.origin(of: copy) != nil, var editor = Self(copy) else {
+            let newline = UInt8(ascii: "\n")
+            let lines = copy.split(separator: newline, omittingEmptySubsequences: false)
+                .filter { !$0.elementsEqual("durability: process".utf8) }
+            return Array(lines.joined(separator: [newline]))
+        }
+        editor.file["durability"] = .none
+        editor.origin = TopologyFiles.digest(shipped)
+        return Array(editor.text.utf8)
     }
 
     private static func origin(of text: [UInt8]) -> String? {

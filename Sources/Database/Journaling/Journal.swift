@@ -35,6 +35,13 @@ public final class Journal {
     @exclusivity(unchecked) var compactingSegment: UInt64?
     /// For each group, the next index to copy out of the segment being compacted.
     @exclusivity(unchecked) var compactionCursors: [(group: PartitionID, index: UInt64)] = []
+    /// The oldest segment with a block that was committed without a sync, if any.
+    @exclusivity(unchecked) private var firstUnsyncedSegment: UInt64?
+    /// Whether the pending block changes the catalog's log.
+    ///
+    /// A host that does not sync every turn must sync this one: without a table's record, a repair
+    /// cannot recover any of its items.
+    @exclusivity(unchecked) public private(set) var changesCatalog = false
     /// An injected bug, set only by simulations.
     @exclusivity(unchecked) public var bug: InjectedBug?
 
@@ -94,6 +101,7 @@ public final class Journal {
     /// onward.
     public func append(_ entries: [Entry], to group: PartitionID) {
         self.pending.appendEntries(.entry, entries, of: group)
+        if group == .catalog, !entries.isEmpty { self.changesCatalog = true }
     }
 
     public func setVote(term: Term, candidate: ReplicaID?, of group: PartitionID) {
@@ -116,6 +124,7 @@ public final class Journal {
     /// Discards a group's log and restarts it after `base`, keeping the term and vote.
     public func resetLog(_ group: PartitionID, after base: LogPosition = .zero) {
         self.cancelTruncations(group)
+        if group == .catalog { self.changesCatalog = true }
         self.pending.appendRecord(.restarted, group, index: base.index.value, term: base.term.value)
     }
 
@@ -141,8 +150,8 @@ public final class Journal {
 
     /// Writes the pending block atomically: recovery finds all of it or none.
     ///
-    /// With `sync` the block also survives a power failure. On failure the block is kept, and the
-    /// call may be retried.
+    /// With `sync`, this block and all earlier ones also survive a power failure. On failure the
+    /// block is kept, and the call may be retried.
     public func commit(sync: Bool) throws(StoreError) {
         guard !self.pending.isEmpty else { return }
         let bytes = JournalBlock.headerBytes + self.pending.byteCount
@@ -150,6 +159,7 @@ public final class Journal {
         guard let segment = self.index.segments.newest else {
             preconditionFailure("no segment is open")
         }
+        if sync { try self.syncFullSegments() }
         JournalBlock.writeHeader(into: &self.pending, segment: segment.number, turn: self.turn + 1)
         try self.files.write(self.pending.bytes, to: segment.number, at: segment.bytes)
         if sync, self.bug != .newSegmentUnsynced || segment.bytes > self.settings.segmentBytes / 2 {
@@ -157,6 +167,16 @@ public final class Journal {
         }
         self.indexWrittenBlock(&self.pending, in: segment)
         self.pending.clear()
+        self.changesCatalog = false
+        self.firstUnsyncedSegment = sync ? nil : self.firstUnsyncedSegment ?? segment.number
+    }
+
+    /// Syncs the full segments that have unsynced blocks, because recovery stops at the first gap.
+    private func syncFullSegments() throws(StoreError) {
+        guard let first = self.firstUnsyncedSegment else { return }
+        for segment in self.index.segments.all.dropLast() where segment.number >= first {
+            try self.files.sync(segment.number)
+        }
     }
 
     /// Advances the turn and indexes a written block, which makes its records readable.

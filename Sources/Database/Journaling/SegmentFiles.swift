@@ -15,7 +15,7 @@ public protocol SegmentFiles: AnyObject {
         _ bytes: UnsafeRawBufferPointer
     ) throws(StoreError)
 
-    /// Makes the segment's written data survive a power failure.
+    /// Makes the segment and its written data survive a power failure.
     func sync(_ number: UInt64) throws(StoreError)
 
     /// Reads `count` bytes, or fewer at the end of the file.

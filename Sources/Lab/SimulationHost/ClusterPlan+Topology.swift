@@ -11,7 +11,7 @@ extension ClusterPlan {
         self.partitionsPerTable = topology.partitionsPerNewTable
         self.isImmediate = topology.tables.isImmediate
         self.usesHybridClocks = topology.timestamps == .hybrid
-        self.durability = topology.durability == .disk ? .disk : .process
+        self.durability = topology.temporaryDurability == .disk ? .disk : .process
         self.syncTime = self.durability == .disk ? .microseconds(500) : 0
         self.replicationDelay = topology.replication
         self.time = topology.tables.time

@@ -13,6 +13,8 @@ extension Files {
                 hint: "Choose another folder: TMPDIR=/path"
             )
         }
-        return String(decoding: path.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        let folder = String(decoding: path.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        ScratchFolders.add(folder)
+        return folder
     }
 }

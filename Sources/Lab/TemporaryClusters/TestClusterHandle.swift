@@ -76,7 +76,9 @@ import UserText
         defer { close(log) }
         let arguments =
             launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
-        let environment = ClientEnvironment.current.settingVariables(["ATOLL_DIR": launch.root])
+        let environment = ClientEnvironment.current.settingVariables([
+            "ATOLL_DIR": launch.root, ScratchFolders.variable: launch.root,
+        ])
         let command = ChildProcess.Command(
             AtollBinary.ownPath,
             arguments,

@@ -52,9 +52,9 @@ struct AgentDirectory {
         try self.loadIdentity()
         do throws(FileError) {
             try self.saveIdentity()
-            try Files.writeDurably(text, to: self.topologyFile)
+            try Files.writeIfChanged(text, to: self.topologyFile)
             let membership = ClusterMembership(bootstrapping: topology, cluster: topology.name)
-            try Files.writeDurably(Array(membership.text.utf8), to: self.membershipFile)
+            try Files.writeIfChanged(Array(membership.text.utf8), to: self.membershipFile)
         } catch {
             throw ClusterError(error.description, hint: Self.ownFolderHint)
         }
@@ -117,7 +117,7 @@ struct AgentDirectory {
             "disk": .string(self.identity.disk), "hasBegun": .bool(self.hasHadData),
         ]
         json["founders"] = self.identity.initialMembers.map { .array($0.map { .string($0) }) }
-        try Files.writeDurably(json.serialized(), to: self.diskFile)
+        try Files.writeIfChanged(json.serialized(), to: self.diskFile)
     }
 
     /// Applies and saves a change, or changes nothing if saving fails.
@@ -166,7 +166,7 @@ struct AgentDirectory {
 
     mutating func saveKeys(_ keys: KMSKeyState) throws(FileError) {
         try Files.createDirectory(self.directory.services)
-        try Files.writeDurably(keys.json.serialized(), to: self.keysFile)
+        try Files.writeIfChanged(keys.json.serialized(), to: self.keysFile)
         self.keys = keys
     }
 

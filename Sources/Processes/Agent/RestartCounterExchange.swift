@@ -42,7 +42,7 @@ import Topology
             disk: announcement.disk
         )
         do throws(FileError) {
-            try Files.writeDurably(known.json.serialized(), to: self.file)
+            try Files.writeIfChanged(known.json.serialized(), to: self.file)
         } catch {
             throw APIError(500, error.description)
         }

@@ -52,7 +52,7 @@ extension ClusterProcessManager {
         let text = self.serializedState.flatMap { $0.state == state ? $0.text : nil } ?? state.text
         self.serializedState = (state, text)
         do throws(FileError) {
-            try self.cluster.store.writeIfChanged(text, at: self.cluster.directory.stateFile)
+            try Files.writeIfChanged(text, to: self.cluster.directory.stateFile)
         } catch {
             throw ClusterError(error)
         }

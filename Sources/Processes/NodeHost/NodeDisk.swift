@@ -80,7 +80,13 @@ final class NodeDisk {
     }
 
     /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.
-    func commit(sync: Bool) throws(StoreError) {
+    func commit(_ policy: SyncPolicy) throws(StoreError) {
+        let sync =
+            switch policy {
+            case .everyTurn: true
+            case .delayed: self.storage.journal.changesCatalog
+            case .never: false
+            }
         try self.storage.commit(sync: sync)
         self.turns?.record(self.storage.journal.turn, isWritingNext: false)
         self.watermark?.advance(to: self.storage.journal.turn)
@@ -115,6 +121,9 @@ final class NodeDisk {
     func syncIfIdle() {
         if let files = self.files { try? self.watermark?.sealIfIdle(files) }
     }
+
+    /// Starts to sync the committed turns, so that an idle cluster needs no repair after a power cut.
+    func syncInBackground() { self.files?.syncInBackground(then: self.turns) }
 
     /// Keeps the cluster from starting at an earlier instant after a power cut.
     func syncTurnTable() throws(StoreError) { try self.turns?.sync() }

@@ -16,7 +16,7 @@ extension NodeHost {
         let region = self.region.name
         return BackupStoreWriter(
             folder: self.options.backupStore.map { "\($0)/\(region)" },
-            isSynced: self.isSynced,
+            isSynced: self.syncPolicy != .never,
             keys: self.secrets.storage
         )
     }

@@ -9,7 +9,7 @@ extension NodeHost {
     /// Hosts share no `TurnTable`, so only a synced journal is known to be whole. The node syncs
     /// when its agent dies, and also when it is idle, in case both are killed together.
     func prepareForKills() throws(LoopError) {
-        let needsSync = self.topology.hasHosts && !self.isSynced
+        let needsSync = self.topology.hasHosts && self.syncPolicy != .everyTurn
         if needsSync {
             self.loop.startTimer(
                 afterNanoseconds: Self.idleSyncInterval,

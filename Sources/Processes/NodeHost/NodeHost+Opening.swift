@@ -48,7 +48,7 @@ extension NodeHost {
                     incarnation: incarnation
                 ),
                 create: known == nil,
-                isSynced: topology.durability == .disk,
+                isSynced: SyncPolicy(topology, options) == .everyTurn,
                 keys: keys,
                 start: (member.id, options)
             )

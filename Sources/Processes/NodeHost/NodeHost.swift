@@ -31,7 +31,7 @@ public final class NodeHost {
     @exclusivity(unchecked) private var layout: ClusterLayout
     let options: NodeOptions
     let member: Topology.Node
-    let isSynced: Bool
+    let syncPolicy: SyncPolicy
     let secrets: NodeEncryptionKeys
     @exclusivity(unchecked) var core: NodeEventLoop
     private(set) var disk: NodeDisk
@@ -68,6 +68,8 @@ public final class NodeHost {
     /// Whether the node has written more than an idle amount since it last reclaimed resources.
     @exclusivity(unchecked) private var hasCommitted = false
     private var needsTrim = true
+    /// Whether a timer will start a background sync of the journal.
+    @exclusivity(unchecked) private var isSyncScheduled = false
     /// Fires at the core's next deadline; a stalled turn leaves it unarmed until the commit.
     @exclusivity(unchecked) private var tickAlarm: PreciseTimer?
     /// When a turn's commit first failed; no effect leaves the node until that commit succeeds.
@@ -117,7 +119,7 @@ public final class NodeHost {
         }
         self.options = options
         self.member = member
-        self.isSynced = self.topology.durability == .disk
+        self.syncPolicy = SyncPolicy(self.topology, options)
         self.wallClock = SkewedClock(member.clock)
         self.startedAt = self.loop.now
         // A clock drift in the topology counts from the node's start.
@@ -429,7 +431,7 @@ public final class NodeHost {
             let bytes = self.disk.storage.pendingBytes
             if bytes > 0 {
                 let start = self.loop.now
-                try self.disk.commit(sync: self.isSynced)
+                try self.commitToDisk()
                 self.logIfCommitWasSlow(since: start)
                 if bytes > Self.idleBytesMax { self.hasCommitted = true }
             }
@@ -450,6 +452,16 @@ public final class NodeHost {
             log("the store cannot be read, so this node stops")
             self.failure = NodeHostError(failure)
             self.loop.stop()
+        }
+    }
+
+    private func commitToDisk() throws(StoreError) {
+        try self.disk.commit(self.syncPolicy)
+        guard self.syncPolicy == .delayed, !self.isSyncScheduled else { return }
+        self.isSyncScheduled = true
+        self.loop.startTimer(afterNanoseconds: SyncPolicy.delayNanoseconds) { [unowned self] in
+            self.isSyncScheduled = false
+            self.disk.syncInBackground()
         }
     }
 
@@ -491,7 +503,7 @@ public final class NodeHost {
         guard let since = self.stalledSince else { return }
         self.disk.retryFailedFlush()
         do throws(StoreError) {
-            try self.disk.commit(sync: self.isSynced)
+            try self.commitToDisk()
         } catch {
             return self.handleCommitFailure(error)
         }
@@ -557,7 +569,7 @@ public final class NodeHost {
                     incarnation: incarnation
                 ),
                 create: true,
-                isSynced: self.isSynced,
+                isSynced: self.syncPolicy == .everyTurn,
                 keys: self.secrets.storage,
                 start: (self.member.id, self.options)
             )

@@ -44,6 +44,8 @@ public struct NodeOptions: Sendable {
     public var replicationDelay: ReplicationDelay?
     /// Overrides the topology's time scale.
     public var time: TimeScale?
+    /// Whether the data is deleted when the cluster stops, so that it need not survive a power cut.
+    public var isTemporary = false
     /// Turns immediate mode on, whatever the topology says.
     public var isImmediate = false
     /// The address to listen on if the topology names hosts.

@@ -220,8 +220,8 @@ public struct UpCommand {
             self.console.printError(
                 "this cluster was not stopped before the machine went down: after a power cut, "
                     + "writes from the last few seconds may be lost",
-                hint: "\"durability: disk\" in \(topology.path) prevents this but slows writes."
-                    + repair("After a power cut under an earlier release, repair it")
+                hint: "To prevent this, remove \"durability: process\" from \(topology.path)."
+                    + repair("If a node does not start, repair the data")
             )
         } else if let inode = state.inode, inode != Files.inode(directory.path) {
             self.console.printError(

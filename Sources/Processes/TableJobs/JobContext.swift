@@ -30,9 +30,6 @@ final class JobContext {
         if spec["isClosedInside"] == true { OutboundConnectionPolicy.restrictToOwnUser() }
     }
 
-    /// Whether the job's files must survive a power cut: the topology has `durability: disk`.
-    var isSynced: Bool { self.spec["isSynced"] == true }
-
     /// Returns the backup store's keys, or nil if it is not encrypted.
     func storageKeys() throws(JobFailure) -> Keychain? {
         guard let path = self.spec["storageKeys"]?.string else { return nil }

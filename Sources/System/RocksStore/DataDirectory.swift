@@ -10,7 +10,9 @@ enum DataDirectory {
         var made = ""
         for part in path.split(separator: "/") {
             made += (made.isEmpty && !path.hasPrefix("/") ? "" : "/") + part
-            if mkdir(made, 0o755) != 0 && errno != EEXIST {
+            if mkdir(made, 0o755) == 0 {
+                try self.syncDirectory(of: made)
+            } else if errno != EEXIST {
                 throw StoreError(errno: errno, "make directory \(made)")
             }
         }
@@ -89,7 +91,7 @@ enum DataDirectory {
     /// Syncs a file's parent directory, which makes a rename durable.
     static func syncDirectory(of path: String) throws(StoreError) {
         guard let slash = path.lastIndex(of: "/") else { return }
-        let directory = String(path[..<slash])
+        let directory = String(path[...slash])
         let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         if descriptor < 0 { throw StoreError(errno: errno, "open \(directory)") }
         defer { OperatingSystem.close(descriptor) }

@@ -23,7 +23,9 @@ public final class JournalDirectory: SegmentFiles {
     /// The end of the written data in the newest segment, if this process created it.
     @exclusivity(unchecked) private var newest: (number: UInt64, end: Int)?
     @exclusivity(unchecked) private var space: FreeSpaceMonitor
-    /// The first failed sync of ``syncAll()``.
+    /// Whether a segment was created without a sync of the directory.
+    private var hasUnsyncedName = false
+    /// The first failed sync that may have lost committed turns.
     private var syncFailure: StoreError?
     private let deleter = BackgroundFileDeleter()
     public let writeback = JournalWriteback()
@@ -73,11 +75,26 @@ public final class JournalDirectory: SegmentFiles {
                 throw self.recordSyncFailure(errno, of: self.filePath(number))
             }
         }
+        try self.syncNames()
+        try self.writeback.finish()
+    }
+
+    /// Starts to sync all turns that were written so far, and then the cluster's turn table.
+    ///
+    /// The writeback queue already holds the unsynced segments before the newest.
+    public func syncInBackground(then turns: TurnTable?) {
+        guard let newest = self.newest else { return }
+        for path in [self.filePath(newest.number), self.path, turns?.path] {
+            if let path { self.writeback.add(path, isFullSegment: false) }
+        }
+    }
+
+    private func syncNames() throws(StoreError) {
         let directory = OperatingSystem.open(self.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         if directory < 0 { throw StoreError(errno: errno, "open \(self.path)") }
         defer { OperatingSystem.close(directory) }
         if fsync(directory) != 0 { throw self.recordSyncFailure(errno, of: self.path) }
-        try self.writeback.finish()
+        self.hasUnsyncedName = false
     }
 
     private func recordSyncFailure(_ code: Int32, of path: String) -> StoreError {
@@ -166,7 +183,10 @@ public final class JournalDirectory: SegmentFiles {
             throw StoreError(errno: status, "allocate space in \(name)")
         }
         self.cacheDescriptor(number, descriptor)
-        if !self.isSynced, let full = self.newest { self.writeback.add(self.filePath(full.number)) }
+        if !self.isSynced, let full = self.newest {
+            self.writeback.add(self.filePath(full.number), isFullSegment: true)
+        }
+        self.hasUnsyncedName = !self.isSynced
         self.newest = (number, 0)
         if self.isSynced { try DataDirectory.syncDirectory(of: name) }
     }
@@ -252,8 +272,14 @@ public final class JournalDirectory: SegmentFiles {
 
     public func sync(_ number: UInt64) throws(StoreError) {
         if syncFileData(try self.fileDescriptor(forSegment: number)) != 0 {
-            throw StoreError(errno: errno, "sync \(self.filePath(number))")
+            let code = errno
+            // A synced journal has lost only the current turn, which the retry writes again.
+            guard self.isSynced else {
+                throw self.recordSyncFailure(code, of: self.filePath(number))
+            }
+            throw StoreError(errno: code, "sync \(self.filePath(number))")
         }
+        if self.hasUnsyncedName { try self.syncNames() }
     }
 
     public func read(_ number: UInt64, at offset: Int, count: Int) throws(StoreError) -> [UInt8] {

@@ -2,7 +2,7 @@ import OperatingSystem
 public import PartitionStore
 import Synchronization
 
-/// Syncs the full segments of an unsynced journal in the background, one at a time.
+/// Syncs the files of an unsynced journal in the background, one at a time and in order.
 ///
 /// The kernel would write half a minute of every node's journal at once. The event loop's next read
 /// or allocation would then wait behind it for a second, and the node would lose its leaderships.
@@ -16,20 +16,23 @@ public final class JournalWriteback {
     public init() {}
 
     deinit {
-        self.queue.state.withLock { $0.paths = [] }
+        self.queue.state.withLock { $0.files = [] }
         self.worker?.wait()
     }
 
     /// The full segments that are not yet on disk, as a multiple of the tolerated number.
     public var debt: Double {
-        let count = self.queue.state.withLock { $0.paths.count + ($0.isSyncing ? 1 : 0) }
+        let count = self.queue.state.withLock { state in
+            state.files.count(where: \.isFullSegment) + (state.isSyncingFullSegment ? 1 : 0)
+        }
         return Double(count) / Self.backlogMax
     }
 
-    /// Queues a full segment.
-    public func add(_ path: String) {
+    /// Queues a file or a directory, unless it is waiting already.
+    public func add(_ path: String, isFullSegment: Bool) {
+        let file = SegmentSyncQueue.File(path: path, isFullSegment: isFullSegment)
         let hadWorker = self.queue.state.withLock { state in
-            state.paths.append(path)
+            if !state.files.contains(file) { state.files.append(file) }
             return exchange(&state.hasWorker, with: true)
         }
         guard !hadWorker else { return }
@@ -41,7 +44,7 @@ public final class JournalWriteback {
 
     /// Forgets an obsolete segment.
     public func remove(_ path: String) {
-        self.queue.state.withLock { $0.paths.removeAll { $0 == path } }
+        self.queue.state.withLock { $0.files.removeAll { $0.path == path } }
     }
 
     /// Waits for the queued segments, and throws if a sync has ever failed.
@@ -53,11 +56,16 @@ public final class JournalWriteback {
 
 /// The state that ``JournalWriteback`` shares with its thread.
 private final class SegmentSyncQueue: Sendable {
+    struct File: Equatable {
+        var path: String
+        var isFullSegment: Bool
+    }
+
     struct State {
-        var paths: [String] = []
+        var files: [File] = []
         var hasWorker = false
-        /// Whether the worker holds a segment that has left `paths`.
-        var isSyncing = false
+        /// Whether the worker holds a full segment that has left `files`.
+        var isSyncingFullSegment = false
         /// The first error; the kernel reports it once, so a later sync succeeds without the data.
         var failure: StoreError?
     }
@@ -78,9 +86,10 @@ private final class SegmentSyncQueue: Sendable {
 
     private func dequeue() -> String? {
         self.state.withLock { state in
-            state.isSyncing = !state.paths.isEmpty
-            state.hasWorker = state.isSyncing
-            return state.isSyncing ? state.paths.removeFirst() : nil
+            let file = state.files.isEmpty ? nil : state.files.removeFirst()
+            state.hasWorker = file != nil
+            state.isSyncingFullSegment = file?.isFullSegment == true
+            return file?.path
         }
     }
 }

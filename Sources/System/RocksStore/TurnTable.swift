@@ -13,12 +13,14 @@ public struct TurnTable {
     private static let bytes = 4_096
     private static let slotBytes = 4
 
+    let path: String
     private let file: MappedFile
     private let offset: Int
 
     /// Opens a node's slot in the table beside the membership file, and durably records `turn`.
     public init(beside membershipFile: String, node: NodeID, turn: UInt64) throws(StoreError) {
         let path = Self.path(beside: membershipFile)
+        self.path = path
         self.offset = Int(node.index) * Self.slotBytes
         guard self.offset < Self.bytes else { throw .io("\(path) has no slot \(node.index)") }
         self.file = try MappedFile(path, bytes: Self.bytes)

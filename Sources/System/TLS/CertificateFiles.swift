@@ -146,7 +146,8 @@ public struct CertificateFiles: Sendable {
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
         let file = descriptor >= 0 ? BIO_new_fd(descriptor, BIO_CLOSE) : nil
         defer { BIO_free(file) }
-        guard file != nil, fill(file) > 0, rename(temporary, path) == 0 else {
+        guard file != nil, fill(file) > 0, fsync(descriptor) == 0, rename(temporary, path) == 0
+        else {
             throw TLSError("write \(path): \(String(cString: strerror(errno)))")
         }
     }

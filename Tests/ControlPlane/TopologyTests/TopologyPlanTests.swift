@@ -240,7 +240,8 @@ struct TopologyPlanTests {
     @Test(
         "other changed keys are listed, and rejected unless they can be applied live",
         arguments: [
-            ("replication-factor: 2", false), ("durability: disk", false), ("stamps: wall", false),
+            ("replication-factor: 2", false), ("durability: process", false),
+            ("stamps: wall", false),
             ("ports: {peers: 9200}", false), ("kinesis: http://localhost:4566", false),
             ("item-collection-limit: 4096", false), ("default-region: eu", true),
             ("backup-limit: 1GiB", true), ("s3: http://localhost:5000", true),

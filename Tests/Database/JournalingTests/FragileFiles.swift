@@ -14,6 +14,8 @@ final class FragileFiles: SegmentFiles {
     var syncsLeft: Int?
     private var unsynced: [(number: UInt64, former: [UInt8], offset: Int)] = []
 
+    var hasUnsyncedWrites: Bool { !self.unsynced.isEmpty }
+
     func list() -> [UInt64] { Array(self.files.keys) }
 
     func create(_ number: UInt64, bytes: Int) {

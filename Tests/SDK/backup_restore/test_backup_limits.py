@@ -172,11 +172,11 @@ def test_pruning_keeps_what_a_job_reads(cluster):
     assert run_job(cluster, table, prune | {"neededFrom": kept["latest"]})["earliest"] > needed
 
 
-def test_a_durable_export_syncs_its_files_and_folders(cluster, tmp_path, preload, capfd):
+def test_an_export_syncs_its_files_and_folders(cluster, tmp_path, preload, capfd):
     table, buckets = filled(cluster, 3), tmp_path / "buckets"
     keep(cluster, table)
     (buckets / "out").mkdir(parents=True)
-    spec = {"kind": "export", "isSynced": True, "buckets": str(buckets), "exportArn": "export/1"}
+    spec = {"kind": "export", "buckets": str(buckets), "exportArn": "export/1"}
     preload("PRINT_SYNCS")
     result = run_job(cluster, table, spec | {"request": {"S3Bucket": "out"}})
     assert result["ItemCount"] == 3

@@ -132,8 +132,7 @@ def test_a_snapshot_is_refused_while_a_journal_is_short(cluster_factory):
     cluster.atoll("snapshot", "save", "rebuilt")
 
 
-@pytest.mark.parametrize("loses_power", [False, True])
-def test_atoll_local_repairs_every_database_only_after_a_power_cut(tmp_path, loses_power):
+def test_no_database_of_atoll_local_needs_a_repair_after_a_power_cut(tmp_path):
     command, port = [BINARY, "local", "-dbPath", "."], 8000 + port_offset()
     server = Local(command, port, tmp_path / "first.log")
     try:
@@ -149,12 +148,12 @@ def test_atoll_local_repairs_every_database_only_after_a_power_cut(tmp_path, los
         databases = [file.parent for file in server.directory.glob("**/cluster.json")]
         assert len(databases) == 2
         for database in databases:
-            pretend_reboot(types.SimpleNamespace(cluster_directory=database), loses_power)
+            pretend_reboot(types.SimpleNamespace(cluster_directory=database), loses_power=True)
         server = Local(command, port, tmp_path / "second.log")
         for key in ("one", "other"):
             assert server.ready().items(key=key) == [ITEM]
         for database in databases:
-            assert (database / "nodes.before-repair").is_dir() == loses_power
+            assert not (database / "nodes.before-repair").exists()
     finally:
         server.stop()
 

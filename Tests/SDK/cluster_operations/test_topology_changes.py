@@ -206,7 +206,7 @@ def test_links_clocks_and_defaults_change_without_a_restart(filled):
     # Of a file that cannot be applied nothing is.
     filled.client(EU).update_table(TableName="kept", DeletionProtectionEnabled=True)
     for text, reason in [
-        (regions_text(US, EU, durability="disk"), "durability cannot change while the cluster runs"),
+        (regions_text(US, EU, durability="process"), "durability cannot change while the cluster runs"),
         (regions_text(EU), f"{US} has table later, and no remaining region"),
         (regions_text(US), f"table kept has deletion protection enabled in {EU}"),
     ]:

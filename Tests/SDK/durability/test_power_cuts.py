@@ -16,6 +16,11 @@ from conftest import Cluster, is_running, regions_text, wait_until
 US, EU = "us-east-1", "eu-west-1"
 
 
+def unsynced(*regions: str, **settings: object) -> str:
+    """Returns a topology whose nodes can lose their last writes in a power cut."""
+    return regions_text(*regions, durability="process", **settings)
+
+
 def kill_everything(cluster: Cluster) -> None:
     pids = cluster.processes()
     for number in (signal.SIGSTOP, signal.SIGKILL):
@@ -153,7 +158,7 @@ def test_synced_data_starts_after_a_reboot(cluster_factory, durability, end):
 
 
 def test_a_repair_after_a_reboot_keeps_transactions_whole(cluster_factory):
-    cluster = cluster_factory(text=regions_text(US, nodes=3, partitions_per_table=4))
+    cluster = cluster_factory(text=unsynced(US, nodes=3, partitions_per_table=4))
     cluster.create_table("orders", US)
     client, done = cluster.client(US, retries=0), [0] * 8
 
@@ -215,7 +220,7 @@ def test_a_copy_of_a_cluster_that_did_not_stop_gets_a_warning(cluster_factory):
 
 
 def test_an_unattended_cluster_repairs_itself_only_after_a_power_cut(cluster_factory):
-    cluster = cluster_factory(text=regions_text(US), options=["--restart-nodes"])
+    cluster = cluster_factory(text=unsynced(US), options=["--restart-nodes"])
     cluster.create_table("orders", US)
     keys = write(cluster, US, "old")
     for reboots, loses_power in [(False, False), (True, False), (True, True)]:

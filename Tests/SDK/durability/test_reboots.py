@@ -10,7 +10,7 @@ import threading
 
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
-from conftest import Cluster, process_state, regions_text, wait_until
+from conftest import Cluster, process_state, wait_until
 
 from durability.test_power_cuts import (
     EU,
@@ -22,6 +22,7 @@ from durability.test_power_cuts import (
     pretend_reboot,
     restore,
     streamed_keys,
+    unsynced,
     write,
 )
 
@@ -53,7 +54,7 @@ def cut_power(cluster: Cluster, images: dict[str, pathlib.Path]) -> None:
 
 @pytest.mark.parametrize("settings", [{}, {"security": "{at-rest: encrypted}"}])
 def test_a_kill_under_load_and_a_reboot_keep_streams_and_pitr(cluster_factory, settings):
-    cluster = cluster_factory(text=regions_text(US, nodes=3, **settings))
+    cluster = cluster_factory(text=unsynced(US, nodes=3, **settings))
     cluster.create_table("orders", US)
     arn = enable_stream(cluster)
     enable_pitr(cluster)
@@ -87,7 +88,7 @@ def test_a_kill_under_load_and_a_reboot_keep_streams_and_pitr(cluster_factory, s
 
 
 def test_wiped_and_long_dead_nodes_start_after_a_reboot(cluster_factory):
-    cluster = cluster_factory(text=regions_text(US, nodes=3))
+    cluster = cluster_factory(text=unsynced(US, nodes=3))
     cluster.create_table("orders", US)
     keys = write(cluster, US, "old")
     cluster.fault("restart", f"{US}-b", "--wipe")
@@ -107,7 +108,7 @@ def test_wiped_and_long_dead_nodes_start_after_a_reboot(cluster_factory):
 
 
 def test_a_resized_cluster_from_a_snapshot_starts_on_another_machine(cluster_factory):
-    cluster = cluster_factory(text=regions_text(US))
+    cluster = cluster_factory(text=unsynced(US))
     cluster.create_table("orders", US)
     keys = write(cluster, US, "old")
     cluster.atoll("snapshot", "save", "early")
@@ -126,7 +127,7 @@ def test_a_resized_cluster_from_a_snapshot_starts_on_another_machine(cluster_fac
 
 
 def test_a_kill_inside_a_commit_allows_one_more_turn(cluster_factory):
-    cluster = cluster_factory(text=regions_text(US))
+    cluster = cluster_factory(text=unsynced(US))
     cluster.create_table("orders", US)
     keys = write(cluster, US, "old")
     path = cluster.cluster_directory / "turns"
@@ -150,7 +151,7 @@ def test_only_disks_of_one_instant_start_after_a_power_cut(cluster_factory):
     seed = int(os.environ.get("ATOLL_SEED") or random.getrandbits(32))
     print(f"ATOLL_SEED={seed}")
     draw = random.Random(seed)
-    cluster = cluster_factory(text=regions_text(US, EU))
+    cluster = cluster_factory(text=unsynced(US, EU))
     cluster.create_table("orders", US, regions=[EU])
     keys, images = set(), {}
     for name in ("first", "second", "third"):
@@ -174,7 +175,7 @@ def test_only_disks_of_one_instant_start_after_a_power_cut(cluster_factory):
 
 @pytest.mark.parametrize("settings", [{}, {"security": "{at-rest: encrypted}"}])
 def test_an_archive_that_is_ahead_of_the_journals_needs_a_repair(cluster_factory, settings):
-    cluster = cluster_factory(text=regions_text(US, **settings))
+    cluster = cluster_factory(text=unsynced(US, **settings))
     cluster.create_table("orders", US)
     enable_pitr(cluster)
     restore(cluster, "empty")

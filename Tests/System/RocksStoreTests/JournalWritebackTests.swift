@@ -10,14 +10,14 @@ struct JournalWritebackTests {
 
     @Test("a failed sync is never forgotten") func reportsFailure() throws {
         let writeback = JournalWriteback()
-        writeback.add(Self.failing)
+        writeback.add(Self.failing, isFullSegment: true)
         #expect(throws: StoreError.self) { try writeback.finish() }
         #expect(throws: StoreError.self) { try writeback.finish() }
     }
 
     @Test("a recycled segment is skipped") func skips() {
         let writeback = JournalWriteback()
-        writeback.add(Self.failing + "/missing")
+        writeback.add(Self.failing + "/missing", isFullSegment: true)
         #expect(throws: Never.self) { try writeback.finish() }
     }
 
@@ -32,9 +32,9 @@ struct JournalWritebackTests {
         let pipe = workspace.path + "/pipe"
         try #require(mkfifo(pipe, 0o600) == 0)
         let writeback = JournalWriteback()
-        writeback.add(pipe)
+        writeback.add(pipe, isFullSegment: true)
         #expect(writeback.debt < 1)
-        for name in ["a", "b"] { writeback.add("\(workspace.path)/\(name)") }
+        for name in ["a", "b"] { writeback.add("\(workspace.path)/\(name)", isFullSegment: true) }
         #expect(writeback.debt >= 2)
         writeback.remove(workspace.path + "/a")
         #expect((1..<2).contains(writeback.debt))

@@ -2,5 +2,4 @@
 regions:
   - {name: us-east-1, nodes: 1}
 replication-factor: 1
-durability: process
 any-region: true

@@ -7,5 +7,4 @@ regions:
   - {name: us-east-2, nodes: 1}
   - {name: us-west-2, nodes: 1}
 replication-factor: 1
-durability: process
 any-region: true

@@ -88,7 +88,10 @@ final class ExportFile {
             }
         }
         try self.flush(isLast: true)
-        if let temporary = self.temporary, rename(temporary, self.path) != 0 {
+        guard let temporary = self.temporary else { return }
+        guard fsync(self.file) == 0, rename(temporary, self.path) == 0,
+            (try? Files.syncName(of: self.path)) != nil
+        else {
             throw ImportInput.fileError(operation: "write", path: self.path)
         }
     }

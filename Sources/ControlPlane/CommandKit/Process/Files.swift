@@ -101,37 +101,8 @@ public enum Files {
         return text.split(separator: "\n").last { $0.first != " " }.map(String.init)
     }
 
-    /// Replaces a file atomically, or writes directly to a special file such as a pipe.
+    /// Replaces a file atomically and durably, or writes directly to a special file such as a pipe.
     public static func write(_ bytes: [UInt8], to path: String) throws(FileError) {
-        try self.replaceAtomically(path, by: bytes, syncs: false)
-    }
-
-    /// Replaces a file and syncs it; unchanged contents are not rewritten and need no free space.
-    public static func writeDurably(_ bytes: [UInt8], to path: String) throws(FileError) {
-        guard (try? self.read(path)) != bytes else { return }
-        try self.replaceAtomically(path, by: bytes, syncs: true)
-        try self.sync(self.parentDirectory(of: path))
-    }
-
-    /// Makes a file's contents, or a directory's entries, survive a power cut.
-    public static func sync(_ path: String) throws(FileError) {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { throw FileError("sync", path) }
-        defer { close(file) }
-        guard fsync(file) == 0 else { throw FileError("sync", path) }
-    }
-
-    /// Syncs a file, or a directory and everything in it.
-    public static func syncTree(_ path: String) throws(FileError) {
-        if self.isDirectory(path) {
-            for name in self.entryNames(in: path) { try self.syncTree(path + "/" + name) }
-        }
-        try self.sync(path)
-    }
-
-    private static func replaceAtomically(_ path: String, by bytes: [UInt8], syncs: Bool)
-        throws(FileError)
-    {
         let path = self.resolvingSymlinks(path)
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
@@ -140,7 +111,7 @@ public enum Files {
         let temporary = path + ".new"
         let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         guard file >= 0 else { throw FileError("write", temporary) }
-        guard self.write(bytes, to: file), !syncs || fsync(file) == 0 else {
+        guard self.write(bytes, to: file), ScratchFolders.contain(path) || fsync(file) == 0 else {
             let error = FileError("write", temporary)
             close(file)
             unlink(temporary)
@@ -152,6 +123,40 @@ public enum Files {
             unlink(temporary)
             throw error
         }
+        try self.syncName(of: path)
+    }
+
+    /// Writes a file only if it differs, so that an unchanged file needs no free space.
+    public static func writeIfChanged(_ bytes: [UInt8], to path: String) throws(FileError) {
+        guard self.size(path) != bytes.count || (try? self.read(path)) != bytes else { return }
+        try self.write(bytes, to: path)
+    }
+
+    /// Makes a file's contents, or a directory's entries, survive a power cut.
+    public static func sync(_ path: String) throws(FileError) {
+        guard !ScratchFolders.contain(path) else { return }
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { throw FileError("sync", path) }
+        defer { close(file) }
+        guard fsync(file) == 0 else { throw FileError("sync", path) }
+    }
+
+    /// Makes a new name survive a power cut, if its directory can be synced at all.
+    public static func syncName(of path: String) throws(FileError) {
+        do {
+            try self.sync(self.parentDirectory(of: path))
+        } catch {
+            // A directory can be writable but not readable, and some file systems sync only files.
+            guard error.code == EACCES || error.code == EINVAL else { throw error }
+        }
+    }
+
+    /// Syncs a file, or a directory and everything in it.
+    public static func syncTree(_ path: String) throws(FileError) {
+        if self.isDirectory(path) {
+            for name in self.entryNames(in: path) { try self.syncTree(path + "/" + name) }
+        }
+        try self.sync(path)
     }
 
     /// Creates a file atomically.
@@ -161,7 +166,10 @@ public enum Files {
         let temporary = "\(path).\(getpid())"
         try self.write(bytes, to: temporary)
         defer { unlink(temporary) }
-        if link(temporary, path) == 0 { return true }
+        if link(temporary, path) == 0 {
+            try self.syncName(of: path)
+            return true
+        }
         guard errno == EEXIST else { throw FileError("write", path) }
         return false
     }
@@ -217,6 +225,7 @@ public enum Files {
         if mkdir(path, 0o755) != 0 && errno != EEXIST {
             throw FileError("create directory", path)
         }
+        try self.syncName(of: path)
         // Many commands can be the first to create this folder, and it never belongs in git.
         if path.split(separator: "/").last == ".atoll" {
             try? self.write(Array("*\n".utf8), to: path + "/.gitignore")

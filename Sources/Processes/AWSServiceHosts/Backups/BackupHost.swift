@@ -41,10 +41,7 @@ import Topology
         self.context = context
         self.cluster = cluster
         self.runner = BackupJobRunner(folder: cluster.directory.jobs, on: context.loop)
-        self.records = BackupRecordFiles(
-            backupStore: cluster.directory.backupStore,
-            isSynced: context.store.isSynced
-        )
+        self.records = BackupRecordFiles(backupStore: cluster.directory.backupStore)
         let advice = "Atoll rebuilds it from the backup store, without the list of jobs"
         var state = BackupCoordinator(
             self.settings,
@@ -213,7 +210,6 @@ import Topology
             var order = members.addingMembers(self.cluster.ports())
             order["buckets"] = .string(self.cluster.directory.buckets)
             order["s3"] = self.s3Endpoint
-            order["isSynced"] = .bool(self.records.isSynced)
             do throws(ClusterError) {
                 try self.runner.startJob(order, for: ticket, executable: try self.cluster.program())
                 {

@@ -9,7 +9,6 @@ struct BackupRecordFiles {
     private static let bytesMax = 4 << 20
 
     let backupStore: String
-    let isSynced: Bool
 
     private static func recordPath(in folder: String) -> String { folder + "/record.json" }
 
@@ -38,7 +37,6 @@ struct BackupRecordFiles {
     func writeRecord(_ record: JSONValue, in folder: String) throws(FileError) {
         let path = Self.recordPath(in: folder)
         guard Files.isDirectory(folder), Self.readRecord(at: path) != record else { return }
-        guard self.isSynced else { return try Files.write(record.serialized(), to: path) }
-        try Files.writeDurably(record.serialized(), to: path)
+        try Files.write(record.serialized(), to: path)
     }
 }

@@ -71,11 +71,7 @@ import Topology
     }
 
     public func saveMembership() throws(FileError) {
-        let (bytes, path) = (self.membership.recordText, self.directory.membershipFile)
-        guard self.topology.durability == .disk else {
-            return try self.writeIfChanged(bytes, at: path)
-        }
-        try Files.writeDurably(bytes, to: path)
+        try Files.writeIfChanged(self.membership.recordText, to: self.directory.membershipFile)
     }
 
     /// Restores the files that a process reads when it starts or reloads.
@@ -87,24 +83,17 @@ import Topology
         }
         do throws(FileError) {
             try self.saveMembership()
-            try self.writeIfChanged(self.membership.fileText, at: self.directory.topologyFile)
+            try Files.writeIfChanged(self.membership.fileText, to: self.directory.topologyFile)
             if let node { try Files.createDirectory(self.directory.nodeDirectory(node.name)) }
         } catch {
             throw ClusterError(error)
         }
     }
 
-    /// Writes a file only if it differs, so that an unchanged file needs no free space.
-    public func writeIfChanged(_ bytes: [UInt8], at path: String) throws(FileError) {
-        guard Files.size(path) != bytes.count || (try? Files.read(path)) != bytes else { return }
-        try Files.write(bytes, to: path)
-    }
-
     /// Returns the store for the resources that users define through other AWS services.
     public func makeServiceStore() -> ServiceStateStore {
         ServiceStateStore(
             folder: self.directory.services,
-            isSynced: self.topology.durability == .disk,
             ownsDirectory: { !self.hasLostDirectory },
             warn: {
                 let text = self.style.yellow("warning: ") + $0

@@ -4,8 +4,6 @@ public import JSON
 /// Stores user-defined AWS resources in the cluster's directory, one JSON file per name.
 @MainLoop public final class ServiceStateStore {
     private let folder: String
-    /// Whether a saved file must survive a power cut.
-    public let isSynced: Bool
     /// False once the directory has been deleted or replaced.
     private let ownsDirectory: () -> Bool
     private let warn: (String) -> Void
@@ -13,12 +11,10 @@ public import JSON
 
     init(
         folder: String,
-        isSynced: Bool,
         ownsDirectory: @escaping () -> Bool,
         warn: @escaping (String) -> Void
     ) {
         self.folder = folder
-        self.isSynced = isSynced
         self.ownsDirectory = ownsDirectory
         self.warn = warn
     }
@@ -50,15 +46,8 @@ public import JSON
     public func save(_ value: JSONValue, as name: String) -> Bool {
         guard self.ownsDirectory() else { return false }
         do throws(FileError) {
-            if !Files.isDirectory(self.folder) {
-                try Files.createDirectory(self.folder)
-                if self.isSynced { try Files.sync(Files.parentDirectory(of: self.folder)) }
-            }
-            if self.isSynced {
-                try Files.writeDurably(value.serialized(), to: self.filePath(for: name))
-            } else {
-                try Files.write(value.serialized(), to: self.filePath(for: name))
-            }
+            try Files.createDirectory(self.folder)
+            try Files.writeIfChanged(value.serialized(), to: self.filePath(for: name))
             self.hasFailed = false
         } catch {
             if !self.hasFailed {

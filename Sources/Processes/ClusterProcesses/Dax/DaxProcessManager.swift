@@ -163,7 +163,7 @@ import Primitives
         let path = self.directoryPath(of: plan) + "/configuration.json"
         do throws(FileError) {
             try Files.createDirectory(self.directoryPath(of: plan))
-            if (try? Files.read(path)) != bytes { try Files.write(bytes, to: path) }
+            try Files.writeIfChanged(bytes, to: path)
         } catch {
             throw ClusterError(error)
         }

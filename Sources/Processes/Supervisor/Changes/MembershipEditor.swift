@@ -39,9 +39,9 @@ import Topology
                 )
             }
             // This write commits the change, even if the supervisor dies next.
-            try self.cluster.store.writeIfChanged(
+            try Files.writeIfChanged(
                 Array(membership.text.utf8),
-                at: self.cluster.directory.membershipFile
+                to: self.cluster.directory.membershipFile
             )
         } catch {
             throw ClusterError(error)

@@ -40,10 +40,8 @@ struct StartupTopology {
     ///
     /// Like nodes, they persist until the user edits the file.
     func keepingRegionChanges() -> StartupTopology {
-        let (copy, path) = (
-            ClusterDirectory(cluster: self.cluster).topologyFile, self.source.topology.path
-        )
-        guard let bytes = try? TopologyFiles.readFile(at: copy),
+        let path = self.source.topology.path
+        guard let bytes = ClusterDirectory(cluster: self.cluster).topologyCopy,
             TopologyEditor.isEditedCopy(bytes, of: self.source.bytes),
             let edited = try? TopologySource(yaml: bytes, path: path, defaultName: self.cluster)
         else { return self }
@@ -62,7 +60,7 @@ struct StartupTopology {
         let original = (ClusterState.read(from: directory)?.topology)
             .flatMap { Files.size($0) > 0 ? $0 : nil }
         let standard = try? TopologySource(nameOrPath: StartCommand.defaultTopology)
-        if let bytes = try? TopologyFiles.readFile(at: directory.topologyFile), !bytes.isEmpty {
+        if let bytes = directory.topologyCopy {
             if original == nil, let standard, standard.bytes == bytes { return standard }
             let path = original ?? directory.topologyFile
             if let saved = try? TopologySource(yaml: bytes, path: path, defaultName: name) {
@@ -87,6 +85,20 @@ extension ClusterDirectory {
     /// Whether a cluster has been started in this directory.
     var holdsCluster: Bool {
         Files.exists(self.membershipFile) || !Files.entryNames(in: self.nodesDirectory).isEmpty
+    }
+
+    /// The copy of the topology that was started or applied last; nil if it is missing or empty.
+    fileprivate var topologyCopy: [UInt8]? {
+        guard let copy = try? TopologyFiles.readFile(at: self.topologyFile), !copy.isEmpty else {
+            return nil
+        }
+        // A checkout has the shipped topologies as files, which count only while they are unedited.
+        guard let original = ClusterState.read(from: self)?.topology,
+            let name = original.split(separator: "/").last,
+            let shipped = BuiltInFiles.bytes(at: "\(BuiltInFiles.topologies)/\(name)"),
+            (try? TopologyFiles.readFile(at: original)) == shipped
+        else { return copy }
+        return TopologyEditor.rebase(copy, onto: shipped)
     }
 
     /// The regions of the last run; nil if neither the membership nor the state file is readable.

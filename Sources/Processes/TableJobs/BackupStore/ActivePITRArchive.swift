@@ -118,7 +118,7 @@ struct ActivePITRArchive {
     /// Makes a copy one of the archive's base copies, from which restores start.
     func commitBaseSnapshot(_ copy: TableBaseSnapshot) throws(JobFailure) {
         try JobFailure.mapFileErrors { () throws(FileError) in
-            try self.folder.writeManifest(of: copy, isSynced: self.context.isSynced)
+            try self.folder.writeManifest(of: copy)
         }
     }
 

@@ -133,16 +133,13 @@ final class BackupStoreFolder: BackupStore {
     /// Completes a copy by writing its manifest.
     ///
     /// The manifest is encrypted too, because partition boundaries may contain item keys.
-    func writeManifest(of copy: TableBaseSnapshot, isSynced: Bool) throws(FileError) {
+    func writeManifest(of copy: TableBaseSnapshot) throws(FileError) {
         let cipher = self.keys.map(FileCipher.init)
         let bytes =
             cipher.map { $0.header + $0.applyingKeystream(to: copy.encoded, at: 0) } ?? copy.encoded
-        guard isSynced else {
-            return try Files.write(bytes, to: self.manifestPath(ofSnapshot: copy.id))
-        }
         // The manifest allows older copies to be deleted, so all that it names is synced first.
         try Files.syncTree(self.path(ofSnapshot: copy.id))
-        try Files.writeDurably(bytes, to: self.manifestPath(ofSnapshot: copy.id))
+        try Files.write(bytes, to: self.manifestPath(ofSnapshot: copy.id))
         // The folders from `copies/` up to the cluster's directory may all be new.
         var folder = self.path(ofSnapshot: copy.id)
         for _ in 0..<Self.copyDepth {
@@ -200,7 +197,7 @@ final class BackupStoreFolder: BackupStore {
     }
 
     /// Replaces this folder's contents with hard links to a table in another folder.
-    func hardLinkTable(_ table: PointInTimeTable, of source: BackupStoreFolder, isSynced: Bool)
+    func hardLinkTable(_ table: PointInTimeTable, of source: BackupStoreFolder)
         throws(FileError)
     {
         try Files.remove(self.path)
@@ -219,8 +216,8 @@ final class BackupStoreFolder: BackupStore {
                 try Files.hardLinkOrCopy("\(from)/\(name)", to: "\(to)/\(name)")
             }
         }
-        if isSynced { try Files.syncTree(self.path + "/log") }
-        try self.writeManifest(of: table.snapshot, isSynced: isSynced)
+        try Files.syncTree(self.path + "/log")
+        try self.writeManifest(of: table.snapshot)
     }
 }
 

@@ -20,7 +20,7 @@ enum TableCopyJob {
             defer { if !isOfDeleted { try? archive.folder.remove(snapshot: table.snapshot.id) } }
             try JobFailure.mapFileErrors { () throws(FileError) in
                 try BackupStoreFolder(into, archive.folder.keys)
-                    .hardLinkTable(table, of: archive.folder, isSynced: context.isSynced)
+                    .hardLinkTable(table, of: archive.folder)
             }
         } else {
             try archive.commitBaseSnapshot(table.snapshot)

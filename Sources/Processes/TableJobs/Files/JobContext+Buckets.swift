@@ -9,8 +9,7 @@ extension JobContext {
         let location = BucketLocation(
             folder: try self.spec.requiredField("buckets", as: \.string),
             s3: self.spec["s3"]?.string,
-            region: region,
-            isSynced: self.isSynced
+            region: region
         )
         return try JobFailure.mapBucketErrors { () throws(BucketError) in
             try location.bucket(named: name?.string ?? "")

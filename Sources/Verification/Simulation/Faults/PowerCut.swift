@@ -7,6 +7,7 @@ import NodeCore
 import PartitionStore
 import Placement
 import Primitives
+import Raft
 import Salvage
 
 /// Ends a run with a power cut in which every disk loses its own part of the unsynced writes.
@@ -31,18 +32,29 @@ struct PowerCut {
         self.run.advanceTime(by: self.run.random.next(below: .seconds(2)))
         guard !self.run.hasFailed else { return }
         let durable = self.settledItems().filter { synced[$0.key] == $0.value }
+        let catalogEnds = self.catalogEnds()
         for machine in world.machines {
             world.killProcess(on: machine)
             machine.disk.simulatePowerLoss()
         }
         do throws(StoreError) {
-            try self.restart()
+            try self.restart(keeping: catalogEnds)
         } catch {
             return self.run.recordFailure(.invariant, "the repair failed: \(error.message)")
         }
         guard let text = self.findLostItem(among: durable) ?? self.findDivergence() else { return }
         let lines = ["after a power cut, \(text)"] + self.restarted.world.stateLines
         self.run.recordFailure(.convergence, lines.joined(separator: "\n"))
+    }
+
+    /// Returns the last index of the catalog's log on each running node with an intact disk.
+    private func catalogEnds() -> [NodeID: UInt64] {
+        var ends: [NodeID: UInt64] = [:]
+        for machine in self.run.world.memberMachines where !machine.disk.isCorrupt {
+            ends[machine.id] =
+                machine.process?.storage.journal.metadata(of: .catalog)?.last.index.value
+        }
+        return ends
     }
 
     /// Returns the items on which all replicas agree, or none if a disk cannot be observed.
@@ -70,7 +82,7 @@ struct PowerCut {
     }
 
     /// Starts the second cluster on repaired disks, a minute later.
-    private func restart() throws(StoreError) {
+    private func restart(keeping catalogEnds: [NodeID: UInt64]) throws(StoreError) {
         let (old, new) = (self.run.world, self.restarted.world)
         for machine in new.machines {
             new.killProcess(on: machine)
@@ -83,7 +95,7 @@ struct PowerCut {
                 (machine.disk, machine.incarnation) = (former.disk, former.incarnation)
             }
         } else {
-            try self.repairDisks()
+            try self.repairDisks(keeping: catalogEnds)
         }
         for machine in new.memberMachines {
             machine.downReasons = 0
@@ -91,7 +103,7 @@ struct PowerCut {
         }
     }
 
-    private func repairDisks() throws(StoreError) {
+    private func repairDisks(keeping catalogEnds: [NodeID: UInt64]) throws(StoreError) {
         let (old, new) = (self.run.world, self.restarted.world)
         var (damaged, empty): ([NodeID: NodeStorage], [NodeID: NodeStorage]) = ([:], [:])
         for machine in old.memberMachines {
@@ -102,6 +114,10 @@ struct PowerCut {
                 owner: "\(name)/\(machine.incarnation)",
                 isSalvaging: true
             )
+            let catalog = damaged[machine.id]?.journal.metadata(of: .catalog)
+            if let end = catalogEnds[machine.id], catalog?.last.index.value != end {
+                throw .corrupt("\(name) has lost entries of the catalog, which are synced at once")
+            }
             empty[machine.id] = try new.machines[machine.index].disk
                 .openStorage(owner: "\(name)/1", bug: nil)
         }

@@ -351,8 +351,10 @@ final class SimulatedCluster {
 
     private func writeToDisk(on machine: SimulatedMachine, process: SimulatedMachine.Process) {
         do throws(StoreError) {
+            let needsSync =
+                self.plan.durability == .disk || process.storage.journal.changesCatalog
             let isSynced =
-                self.plan.durability == .disk
+                needsSync
                 && process.loop.node.settings.bug != .acknowledgedBeforeSync
             try process.storage.commit(sync: isSynced)
         } catch {
