@@ -246,6 +246,11 @@ import UserText
         await Self.fetchGatewayStatus(of: self.state, using: self.http)?.lastUnknownRegion
     }
 
+    /// The AWS services that clients have called and that nothing provides.
+    public func unprovidedServices() async -> [String] {
+        await Self.fetchGatewayStatus(of: self.state, using: self.http)?.unprovidedServices ?? []
+    }
+
     /// Whether a request is at a node or delayed by a fault; false if the gateway does not respond.
     public func hasRequestsInFlight() async -> Bool {
         guard let status = await Self.fetchGatewayStatus(of: self.state, using: self.http) else {

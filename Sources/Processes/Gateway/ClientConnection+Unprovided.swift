@@ -13,11 +13,16 @@ extension ClientConnection {
     ]
     /// Longer than any signing name; it bounds the client's text in the response.
     private static let nameBytesMax = 64
+    /// More services than a report should list; clients choose the names.
+    private static let rememberedServicesMax = 20
 
     /// Responds with an error if the current request is for such a service; returns whether it is.
     func rejectIfUnprovided() -> Bool {
         guard let request = self.request, let service = self.unprovidedService(of: request) else {
             return false
+        }
+        if self.gateway.unprovidedServices.count < Self.rememberedServicesMax {
+            self.gateway.unprovidedServices.insert(service)
         }
         let reply = UnprovidedService.makeReply(
             service: service,

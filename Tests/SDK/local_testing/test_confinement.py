@@ -224,7 +224,8 @@ def test_every_command_of_a_run(run, tmp_path, outside, mode):
     (tmp_path / "plan.yaml").write_text(REHEARSAL.format(topology="it.yaml"))
     options = ["--keep-credentials"] if mode == "kept" else []
     endpoints = {"AWS_ENDPOINT_URL_ROUTE53_RECOVERY_CLUSTER": ROUTING}
-    run(BINARY, "run", "plan.yaml", "--wait", *options, **USER_KEY, **endpoints)
+    output = run(BINARY, "run", "plan.yaml", "--wait", *options, **USER_KEY, **endpoints)
+    assert ("A command called s3, which nothing provides" in output) == (mode != "kept")
     found = seen(tmp_path)
     assert sorted(found) == sorted(COMMANDS)
     keys = {record.pop("key") for record in found.values()}

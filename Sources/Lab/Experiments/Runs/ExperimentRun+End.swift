@@ -97,7 +97,7 @@ extension ExperimentRun {
             && self.loop.now < deadline && !self.isInterrupted && !self.cluster.isGone
     }
 
-    /// Adds the results of the steps, and the warnings of the cluster's alarms, to the events.
+    /// Adds the results of the steps, and the cluster's warnings, to the events.
     func collectResults() async {
         self.events.findings = self.runbook.findings
         self.events.observation.lostRegions = self.steps.lostRegions
@@ -106,6 +106,12 @@ extension ExperimentRun {
         let alarms = try? await self.cluster.callControlAPI(SupervisorAPI.alarms)
         self.events.warnings += (alarms?.missingDataWarnings ?? []).map {
             TextEscaper.escapeForTerminal($0, max: 500)
+        }
+        // A running cluster also remembers the calls of earlier programs.
+        guard self.cluster.isOwn else { return }
+        self.events.warnings += await self.cluster.unprovidedServices().map {
+            "A command called \(TextEscaper.escapeForTerminal($0)), which nothing provides, so the "
+                + "call failed. To emulate an AWS service, add a service with the key provides."
         }
     }
 
