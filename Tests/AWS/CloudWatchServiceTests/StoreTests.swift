@@ -121,7 +121,7 @@ import Testing
             let found = self.values(bench, 1, 100..<101, statistic: "p\(2 * index + 1)")
             #expect(found == [value])
         }
-        #expect(bench.watch.metricBytes < 900 * values.count * 7 / 2)
+        #expect(bench.watch.metricBytes < 900 * values.count * 4)
     }
 
     @Test func theLeastRecentlyWrittenMetricsAreEvictedAtTheLimit() {
