@@ -43,7 +43,7 @@ extension ClientConnection {
         guard self.gateway.emulation?.settings.emulator != .moto else { return false }
         if self.path == "/shell" || self.path == "/shell/" {
             // DynamoDB Local had a web shell up to version 1.16, which `curl -f` checks request.
-            let text = "Atoll has no web shell. Its log has the link to its dashboard.\n"
+            let text = "Atoll has no web shell. For its dashboard, run: atoll status --link\n"
             self.respond(status: 200, contentType: .text, body: Array(text.utf8))
         } else {
             // Other health checks written for DynamoDB Local wait for status 400.
