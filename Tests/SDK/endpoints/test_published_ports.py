@@ -273,6 +273,9 @@ def test_a_bad_dashboard_address_is_explained(container, url):
 def test_any_user_needs_only_a_writable_volume(container, command):
     binary, volume = shutil.copy(BINARY, container.folder), container.folder / "data"
     volume.mkdir(0o755)
+    if "-dbPath" in command:
+        # The image atoll-local does not set it.
+        del container.variables["ATOLL_DIR"]
     read_only = ["unshare", "--mount", "sh", "-c", 'mount -o bind,ro "$0" "$0" && exec "$@"']
     for prefix, fix in [(UNKNOWN_USER, "--user 0"), ([*read_only, volume], f"--tmpfs {volume}")]:
         container.program = [*prefix, binary]
