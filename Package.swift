@@ -681,13 +681,20 @@ let lab = folder(
             ]
         ),
         module(
+            "Redaction",
+            [
+                "CCrypto", "CommandKit", "HTTP", "JSON", "OperatingSystem", "Primitives",
+                "TemporaryClusters", "Topology", "UserText",
+            ]
+        ),
+        module(
             "Experiments",
             [
                 "AWSProtocols", "AutoScalingService", "Checkers", "CloudWatchService",
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "DNSFailover",
                 "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics", "FISService",
                 "FaultModel", "FaultSyntax", "Functions", "HTTP", "HTTPClient", "History", "JSON",
-                "Journeys", "LoadEngine", "OneCopy", "OperatingSystem", "Primitives",
+                "Journeys", "LoadEngine", "OneCopy", "OperatingSystem", "Primitives", "Redaction",
                 "RequestFaults", "RunReports", "ServiceRouting", "Services", "Simulation",
                 "SimulationHost", "SkippingClock", "TableTemplates", "TemporaryClusters",
                 "Throttling", "Topology", "UserText", "VerdictViews", "YAML",
@@ -708,8 +715,8 @@ let lab = folder(
             [
                 "ClusterFiles", "CommandKit", "ControlAPI", "DynamoAPI", "Emulators", "EventLoop",
                 "ExperimentMetrics", "ExploreAnalysis", "HTTP", "HTTPClient", "JSON",
-                "OperatingSystem", "Primitives", "RequestFaults", "TemporaryClusters", "Topology",
-                "UserText", "VerdictViews",
+                "OperatingSystem", "Primitives", "Redaction", "RequestFaults", "TemporaryClusters",
+                "Topology", "UserText", "VerdictViews",
             ],
             files: "Adapters"
         ),
@@ -741,9 +748,9 @@ let lab = folder(
             [
                 "AWSProtocols", "AutoScalingService", "ClusterFiles", "CommandKit", "Compression",
                 "ControlAPI", "DataModel", "DynamoAPI", "EventLoop", "ExperimentMetrics", "HTTP",
-                "HTTPClient", "JSON", "Journeys", "OperatingSystem", "Primitives", "ServiceRouting",
-                "Services", "SkippingClock", "TableTemplates", "TemporaryClusters", "Topology",
-                "UserText", "YAML",
+                "HTTPClient", "JSON", "Journeys", "OperatingSystem", "Primitives", "Redaction",
+                "ServiceRouting", "Services", "SkippingClock", "TableTemplates",
+                "TemporaryClusters", "Topology", "UserText", "YAML",
             ],
             files: "Runtimes"
         ),
@@ -751,7 +758,7 @@ let lab = folder(
             "Journeys",
             [
                 "CommandKit", "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient", "JSON",
-                "Primitives", "RunReports", "ServiceRouting", "Topology", "YAML",
+                "Primitives", "Redaction", "RunReports", "ServiceRouting", "Topology", "YAML",
             ]
         ),
         module(
@@ -765,7 +772,7 @@ let lab = folder(
             "Services",
             [
                 "CommandKit", "ControlAPI", "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient",
-                "OperatingSystem", "Primitives", "RunReports", "ServiceRouting",
+                "OperatingSystem", "Primitives", "Redaction", "RunReports", "ServiceRouting",
                 "TemporaryClusters", "Topology", "UserText", "YAML",
             ]
         ),
@@ -773,8 +780,8 @@ let lab = folder(
             "RunSets",
             [
                 "ClusterFiles", "CommandKit", "EventLoop", "Experiments", "JSON", "OperatingSystem",
-                "Primitives", "RunReports", "RunSetAnalysis", "SimulationHost", "TemporaryClusters",
-                "Topology", "UserText", "VerdictViews",
+                "Primitives", "Redaction", "RunReports", "RunSetAnalysis", "SimulationHost",
+                "TemporaryClusters", "Topology", "UserText", "VerdictViews",
             ]
         ),
         tests(
@@ -791,6 +798,7 @@ let lab = folder(
                 "VerdictViews",
             ]
         ),
+        tests("RedactionTests", ["JSON", "Primitives", "Redaction"]),
         tests(
             "RunSetsTests",
             [
@@ -891,8 +899,8 @@ let cli = folder(
             "ExploreCommands",
             [
                 "ClusterFiles", "CommandKit", "Emulators", "EventLoop", "Explore",
-                "ExploreAnalysis", "JSON", "OperatingSystem", "TemporaryClusters", "Topology",
-                "UserText",
+                "ExploreAnalysis", "JSON", "OperatingSystem", "Redaction", "TemporaryClusters",
+                "Topology", "UserText",
             ]
         ),
         module(
@@ -900,10 +908,10 @@ let cli = folder(
             [
                 "ClusterFiles", "CommandKit", "ControlAPI", "ControlServer", "DNSFailover",
                 "Dashboard", "Emulators", "EventLoop", "ExperimentMetrics", "Experiments",
-                "Functions", "HTTP", "JSON", "OperatingSystem", "Pricing", "Primitives", "Replays",
-                "RunReports", "RunSetAnalysis", "RunSets", "SimCommands", "Simulation",
-                "SimulationHost", "SkippingClock", "TableTemplates", "TemporaryClusters",
-                "Topology", "UserText", "VerdictViews",
+                "Functions", "HTTP", "JSON", "OperatingSystem", "Pricing", "Primitives",
+                "Redaction", "Replays", "RunReports", "RunSetAnalysis", "RunSets", "SimCommands",
+                "Simulation", "SimulationHost", "SkippingClock", "TableTemplates",
+                "TemporaryClusters", "Topology", "UserText", "VerdictViews",
             ]
         ),
         executable(

@@ -89,6 +89,9 @@ class SetDriver(Driver):
             problem = f"abandoned: the run or its worker was killed {LOSSES_MAX} times"
             self.channel.send(key=key, problem=f"{problem}; check the workers' memory")
             return
+        # Atoll writes the output itself, without the values that it withholds.
+        output = set_task.decode(row["files"].pop("output.log")).decode(errors="replace")
+        directory.mkdir(mode=0o700, parents=True, exist_ok=True)
         set_task.write_files(row["files"], directory)
         notes = []
         if cell in self.repeated:
@@ -99,7 +102,9 @@ class SetDriver(Driver):
                 f"{set_task.RESULT_FILES_MAX:,} files; not brought back: {row['omitted']:,}."
             )
         problem = row["problem"] and f"{row['problem']} (on {host}); see {directory}/output.log"
-        self.channel.send(key=key, status=row["status"], problem=problem, notes=notes)
+        self.channel.send(
+            key=key, status=row["status"], problem=problem, notes=notes, output=output
+        )
 
 
 def serve(binary: Path, cpus: int) -> None:

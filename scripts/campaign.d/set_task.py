@@ -28,12 +28,16 @@ def encode(data: bytes) -> str:
     return base64.b64encode(zlib.compress(data, 1)).decode()
 
 
+def decode(text: str) -> bytes:
+    return zlib.decompress(base64.b64decode(text))
+
+
 def write_files(files: dict[str, str], folder: Path) -> None:
     """Writes encoded files, whose names cannot lead out of the folder."""
     for name, text in files.items():
         path = folder / os.path.normpath(f"/{name}").lstrip("/")
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(zlib.decompress(base64.b64decode(text)))
+        path.write_bytes(decode(text))
 
 
 def start(folder: Path, run: dict[str, Any], root: Path) -> Child:
@@ -53,6 +57,7 @@ def start(folder: Path, run: dict[str, Any], root: Path) -> Child:
     if paths := [path for path in paths if path and path != str(folder)]:
         variables["PYTHONPATH"] = ":".join(paths)
     variables |= {"ATOLL_DIR": f"{root}/.atoll", "ATOLL_HOME": f"{root}{run['home']}"}
+    variables |= run["variables"]
     command = [folder / "atoll", verb, "--json", "--output", f"{root}{run['directory']}", *words]
     return Child(command, variables, f"{root}{run['cwd']}")
 

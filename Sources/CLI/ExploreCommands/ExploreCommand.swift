@@ -4,6 +4,7 @@ import Explore
 import ExploreAnalysis
 import JSON
 import OperatingSystem
+import Redaction
 import TemporaryClusters
 import Topology
 import UserText
@@ -55,6 +56,13 @@ public enum ExploreCommand {
         var options = try ExploreOptions(command)
         let replay = try command.optionValue("--replay").map(ReplayFile.load)
         if let replay { self.applySettings(of: replay, to: &options, command) }
+        try CommandRedaction.rejectPlaceholder(in: command)
+        try CommandRedaction.rejectPlaceholder(
+            in: [options.command.joined(separator: " ")],
+            of: "the finding's command",
+            hint: "Give the whole command again: atoll explore --replay FILE -- COMMAND"
+        )
+        options.withholdArguments(of: command)
         try options.addDeclarations(replay?.declarations ?? [], from: "the finding's declaration")
         try self.checkProgramExists(options.command.first, emulating: options.emulator)
         try options.runner.checkTestNamePlaceholder(in: options.command)
@@ -107,8 +115,9 @@ public enum ExploreCommand {
                 report.updateVerdict()
             }
             if replay == nil {
-                try Files.write(Array(report.junit.utf8), to: folder + "/junit.xml")
-                try Files.write(Array(report.html.utf8), to: folder + "/report.html")
+                let shown = report.redacted(for: options)
+                try Files.writeForOwner(Array(shown.junit.utf8), to: folder + "/junit.xml")
+                try Files.writeForOwner(Array(shown.html.utf8), to: folder + "/report.html")
                 page = folder + "/report.html"
             }
         } catch {
@@ -116,6 +125,7 @@ public enum ExploreCommand {
             report.problem = report.problem ?? .init(ClusterError(error))
             report.updateVerdict()
         }
+        report = report.redacted(for: options)
         let text = report.renderText(console.style, page: page, options: options)
         self.printReport(report, text: text, tests: tests, command, console)
         return report.exitCode

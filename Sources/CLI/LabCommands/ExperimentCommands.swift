@@ -1,5 +1,6 @@
 public import CommandKit
 import Experiments
+import Redaction
 import TableTemplates
 
 /// The commands that run experiments, and show their reports.
@@ -103,6 +104,7 @@ public enum ExperimentCommands {
         guard command.spec.name == "run" else {
             return try ReportCommand(command: command, console: console, version: version).run()
         }
+        try CommandRedaction.rejectPlaceholder(in: command)
         if ListExperimentsCommand.isRequested(by: command) {
             return ListExperimentsCommand.run(command, console)
         }

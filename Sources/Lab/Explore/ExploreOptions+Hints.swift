@@ -18,7 +18,7 @@ extension ExploreOptions {
         let like = self.emulator.map { ["--like", $0.rawValue] } ?? []
         let adapter = self.runner.adapter.map { ["--adapter", $0] } ?? []
         return "The command must pass on an empty cluster: "
-            + (["atoll", "exec"] + like + adapter + ["--"] + self.command).shellLine
+            + (["atoll", "exec"] + like + adapter + ["--"] + self.shownCommand).shellLine
     }
 
     var hintForUnrepeatableTests: String {

@@ -1,6 +1,7 @@
 public import CommandKit
 public import Emulators
 public import ExploreAnalysis
+import Redaction
 public import TemporaryClusters
 import UserText
 
@@ -9,6 +10,9 @@ public struct ExploreOptions: Sendable {
     private static let declarationsMax = 1_000
 
     public var command: [String]
+    /// The command with a placeholder for each withheld argument.
+    private(set) var shownCommand: [String]
+    private(set) var redactor = Redactor()
     public var effects = TrialFault.allCases
     /// Whether the user has named the effects.
     public var hasExplicitEffects = false
@@ -39,7 +43,16 @@ public struct ExploreOptions: Sendable {
     public var tests: Set<String> = []
 
     public init(command: [String]) {
-        self.command = command
+        (self.command, self.shownCommand) = (command, command)
+    }
+
+    /// Keeps the arguments of ``command`` out of files; `invocation` is Atoll's own command line.
+    public mutating func withholdArguments(of invocation: ParsedCommand) {
+        var invocation = invocation
+        invocation.program = self.command
+        let redaction = CommandRedaction(invocation)
+        self.shownCommand = redaction.shown.program
+        self.redactor = Redactor(withholding: redaction.withheld)
     }
 
     /// Adds declarations in the form `KIND:NAME`; an error starts with `source`.

@@ -16,6 +16,8 @@ struct CookieJar {
     /// In the order of their creation.
     private var cookies: [Cookie] = []
 
+    var values: [String] { self.cookies.map(\.value) }
+
     var byteCount: Int {
         self.cookies.reduce(0) {
             $0 + $1.name.utf8.count + $1.value.utf8.count + $1.path.utf8.count

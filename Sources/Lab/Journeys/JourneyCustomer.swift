@@ -14,6 +14,8 @@ public struct JourneyCustomer: Sendable {
         public var status: Int?
         public var location: String?
         public var body: [UInt8] = []
+        /// The start of the body, without withheld values.
+        public var excerpt = ""
         /// Why the response fails the step, if it does.
         public var problem: String?
         public var isTimedOut = false
@@ -48,7 +50,8 @@ public struct JourneyCustomer: Sendable {
     ) async -> Response {
         var step = self.steps[index]
         step.timeout = timeout
-        let body = step.body.expand(self.session.values, as: step.bodyEncoding)
+        let sent = step.body.expand(self.session.values, as: step.bodyEncoding)
+        let body = step.excerpt(of: Array(sent.utf8), in: self.session)
         let (call, result) = await step.exchange(port: port, session: &self.session, on: loop)
         var response = Response(request: call.request, status: call.status, problem: call.problem)
         if !body.isEmpty {
@@ -58,7 +61,7 @@ public struct JourneyCustomer: Sendable {
         switch result {
         case .success(let received):
             response.location = received.values(ofHeader: "location").first
-            response.body = received.body
+            (response.body, response.excerpt) = (received.body, call.body)
         case .failure(.timedOut): response.isTimedOut = true
         case .failure, nil: break
         }

@@ -1,5 +1,6 @@
 import JSON
 import Primitives
+public import Redaction
 import ServiceRouting
 public import Topology
 public import YAML
@@ -29,6 +30,20 @@ public struct JourneySettings: Sendable {
 
     /// Whether the locations compete for the same value.
     public var isContested: Bool { self.steps.contains { $0.placeholders.contains("shared") } }
+
+    /// The headers of all steps, with their placeholders.
+    public var headers: [(name: String, value: String)] {
+        self.steps.flatMap(\.headers).map { ($0.name, $0.value.source) }
+    }
+
+    /// Keeps the run's withheld values, and the saved values that headers send, out of the calls.
+    public mutating func withhold(_ redactor: Redactor) {
+        let sent = Set(self.steps.flatMap(\.headers).flatMap { $0.value.names })
+        for index in self.steps.indices {
+            self.steps[index].redactor = redactor
+            self.steps[index].withheldNames = sent.subtracting(JourneySession.builtInNames)
+        }
+    }
 }
 
 extension YAMLConfigReader {

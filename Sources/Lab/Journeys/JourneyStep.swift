@@ -5,6 +5,7 @@ import HTTP
 import HTTPClient
 import JSON
 import Primitives
+import Redaction
 import RunReports
 import ServiceRouting
 import Topology
@@ -66,9 +67,14 @@ struct JourneyStep: Sendable {
     var retries = 0
     /// The paths of the response that trials do not compare, and the lists whose order they do not.
     var ignored: [String] = [], unordered: [String] = []
+    var redactor = Redactor()
+    /// The saved values that any step sends in a header, such as the token of a login.
+    var withheldNames: Set<String> = []
 
     private static let savedBytesMax = 8_192
     private static let shownLengthMax = 200
+    /// A withheld value that begins within the shown part of a body ends before this.
+    private static let redactedBytesMax = shownLengthMax + 2 * savedBytesMax
 
     var name: String { "\(self.method) \(self.path.source)" }
 
@@ -138,7 +144,7 @@ struct JourneyStep: Sendable {
     ) async -> (call: RunReport.Journeys.Call, result: Result<ServiceResponse, HTTPFailure>?) {
         let target = self.target(in: session)
         var call = RunReport.Journeys.Call()
-        call.request = "\(self.method) \(target.prefix(Self.shownLengthMax))"
+        call.request = "\(self.method) \(self.excerpt(of: Array(target.utf8), in: session))"
         guard let request = self.makeRequest(target, port: port, session: session, tag: tag) else {
             call.problem = "a saved value has a character that a header cannot carry"
             return (call, nil)
@@ -156,12 +162,20 @@ struct JourneyStep: Sendable {
                 session.cookies.store(line, from: target, now: session.now)
             }
             call.problem = self.judge(response, session: &session)
-            call.body = String(decoding: response.body.prefix(Self.shownLengthMax), as: UTF8.self)
+            call.body = self.excerpt(of: response.body, in: session)
         case .failure(.timedOut):
             call.problem = "no response within \(UnitValueParser.format(nanoseconds: self.timeout))"
         case .failure(let failure): call.problem = failure.description
         }
         return (call, result)
+    }
+
+    /// Returns the start of a request or a response, redacted before a cut can split a value.
+    func excerpt(of bytes: [UInt8], in session: JourneySession) -> String {
+        let sent = self.withheldNames.compactMap { session.values[$0] } + session.cookies.values
+        let redactor = self.redactor.adding(Redactor(texts: sent))
+        let redacted = redactor.redact(Array(bytes.prefix(Self.redactedBytesMax)))
+        return String(decoding: redacted.prefix(Self.shownLengthMax), as: UTF8.self)
     }
 
     private func makeRequest(
@@ -206,7 +220,10 @@ struct JourneyStep: Sendable {
             return "HTTP \(response.status) instead of \(expected.joined(separator: " or "))"
         }
         if let match = self.match, !match.occurs(in: response.body, with: session.values) {
-            let text = match.expand(session.values, as: .plain).prefix(Self.shownLengthMax)
+            let text = self.excerpt(
+                of: Array(match.expand(session.values, as: .plain).utf8),
+                in: session
+            )
             return "the body lacks \"\(text)\""
         }
         guard !self.saves.isEmpty else { return nil }

@@ -7,11 +7,14 @@ public struct RunRequest: Equatable, Sendable {
     public var key: String
     /// The options that this run adds to those of its set.
     public var arguments: [String]
+    /// ``arguments`` with a placeholder for each withheld value.
+    var shownArguments: [String]
     /// The time after which the run counts as hung; nil for the timeout of its set.
     public var timeout: Nanoseconds?
 
     public init(key: String, arguments: [String], timeout: Nanoseconds? = nil) {
         (self.key, self.arguments, self.timeout) = (key, arguments, timeout)
+        self.shownArguments = arguments
     }
 }
 

@@ -1,4 +1,5 @@
 public import Primitives
+public import Redaction
 import UserText
 
 /// The settings that all runs of a set share.
@@ -21,6 +22,12 @@ public struct RunSetOptions: Sendable {
     public var directory = ""
     /// The command that repeats the whole set.
     public var command = ""
+    /// ``arguments`` and ``program`` with a placeholder for each withheld value.
+    public var shownArguments: [String] = [], shownProgram: [String] = []
+    /// Removes the withheld values from the runs' output.
+    public var redactor = Redactor()
+    /// The names of `--vary`, whose values the runs may show.
+    public var variedNames: [String] = []
 
     public init() {}
 
@@ -30,9 +37,11 @@ public struct RunSetOptions: Sendable {
         return ["run"] + (self.experiment.map { [$0] } ?? []) + self.arguments + extra + program
     }
 
-    /// Returns the shell command that repeats a run with additional options.
+    /// Returns the shell command that repeats a run with additional options, as files show it.
     public func commandLine(adding extra: [String]) -> String {
-        (["atoll"] + self.commandArguments(adding: extra)).map(TextEscaper.quoteForShell)
+        var shown = self
+        (shown.arguments, shown.program) = (self.shownArguments, self.shownProgram)
+        return (["atoll"] + shown.commandArguments(adding: extra)).map(TextEscaper.quoteForShell)
             .joined(separator: " ")
     }
 

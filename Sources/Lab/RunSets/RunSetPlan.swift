@@ -1,6 +1,7 @@
 public import CommandKit
 public import Experiments
 import Primitives
+import Redaction
 import UserText
 
 /// The rows of a set: every combination of scenarios and values, each with a valid plan.
@@ -14,6 +15,8 @@ public struct RunSetPlan {
         var scenario: FailureScenario?
         var values: [Option]
         var arguments: [String]
+        /// ``arguments`` with a placeholder for each withheld value.
+        var shownArguments: [String]
         var inapplicableReason: String?
         /// The time at which the last step ends.
         var duration: Nanoseconds = 0
@@ -97,13 +100,19 @@ public struct RunSetPlan {
         settings: [Option],
         load: Loader
     ) throws(UsageError) {
-        let options =
-            (scenario.map { [("--scenario", $0.argument)] } ?? []) + settings.map(self.makeOption)
+        let selection: [Option] = scenario.map { [("--scenario", $0.argument)] } ?? []
+        let options = selection + settings.map(self.makeOption)
+        let shown = settings.map { name, value -> Option in
+            let isShown =
+                values.contains { $0.name == name } || self.base.showsParameter(name, value: value)
+            return self.makeOption((name, isShown ? value : Redactor.placeholder))
+        }
         var row = Row(
             key: self.makeKey(Self.label(scenario, values)),
             scenario: scenario,
             values: values,
-            arguments: options.flatMap { [$0, $1] }
+            arguments: options.flatMap { [$0, $1] },
+            shownArguments: (selection + shown).flatMap { [$0, $1] }
         )
         do throws(UsageError) {
             let plan = try load(options)

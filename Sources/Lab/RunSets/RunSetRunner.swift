@@ -1,5 +1,6 @@
 public import CommandKit
 import Experiments
+import Redaction
 import RunReports
 public import RunSetAnalysis
 import UserText
@@ -20,15 +21,17 @@ public final class RunSetRunner {
         self.requests = plan.rows.map { row in
             guard row.inapplicableReason == nil else { return [] }
             return (1...options.repeatCount).map {
-                RunRequest(
+                var request = RunRequest(
                     key: options.repeatCount == 1 ? row.key : "\(row.key).\($0)",
                     arguments: row.arguments,
                     timeout: options.timeout + row.duration
                 )
+                request.shownArguments = row.shownArguments
+                return request
             }
         }
         self.report = RunSetReport(
-            title: plan.base.title,
+            title: options.redactor.redact(plan.base.title),
             kind: plan.rows.contains { $0.scenario != nil } ? .scenarios : .vary,
             variedNames: plan.varied.map(\.name),
             command: options.command,
@@ -38,7 +41,7 @@ public final class RunSetRunner {
                     scenario: row.scenario?.name,
                     title: row.scenario?.title ?? "",
                     values: Dictionary(row.values.map { ($0, $1) }) { $1 },
-                    command: options.commandLine(adding: row.arguments),
+                    command: options.commandLine(adding: row.shownArguments),
                     plannedRuns: options.repeatCount,
                     notApplicableReason: row.inapplicableReason
                 )

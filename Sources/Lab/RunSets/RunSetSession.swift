@@ -17,7 +17,7 @@ public final class RunSetSession {
     public init(
         _ plan: RunSetPlan,
         name: String,
-        identity: [String],
+        identity: RunSetIdentity,
         options: RunSetOptions,
         progress: RunSetProgress
     ) throws(ClusterError) {
@@ -29,7 +29,7 @@ public final class RunSetSession {
         self.directory = try RunSetDirectory.open(
             name: name,
             output: options.directory.isEmpty ? nil : options.directory,
-            arguments: identity,
+            identity: identity,
             files: self.files,
             log: progress.log
         )

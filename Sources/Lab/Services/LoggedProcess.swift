@@ -1,6 +1,7 @@
 public import CommandKit
 public import EventLoop
 import OperatingSystem
+public import Redaction
 public import Topology
 import UserText
 
@@ -24,10 +25,11 @@ import UserText
         in directory: String,
         environment: ClientEnvironment,
         logPath: String,
+        redactor: Redactor,
         on loop: EventLoop
     ) throws(ClusterError) {
         do throws(FileError) {
-            try Files.createDirectory(Files.parentDirectory(of: logPath))
+            try Files.createPrivateDirectory(Files.parentDirectory(of: logPath))
         } catch {
             throw ClusterError(error.description, hint: "Check free disk space: df -h .")
         }
@@ -52,7 +54,7 @@ import UserText
         let command = ChildProcess.Command(
             CurrentProcess.executableLink,
             [ProcessTreeGuard.command, Files.absolutePath(logPath), line],
-            environment: environment.lines,
+            environment: ProcessTreeGuard.withheldTexts.add(redactor.texts, to: environment).lines,
             directory: directory,
             shared: sockets[1]
         )

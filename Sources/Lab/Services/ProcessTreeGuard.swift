@@ -1,6 +1,7 @@
 import CommandKit
 import EventLoop
 import OperatingSystem
+import Redaction
 
 /// The parent of a ``LoggedProcess``: logs its output, signals its whole tree, and outlives it.
 ///
@@ -10,11 +11,14 @@ import OperatingSystem
 public struct ProcessTreeGuard {
     /// The first argument of the internal command line; the log's path and a shell line follow.
     public static let command = "process-tree-guard"
+    /// The texts that the log must not hold.
+    static let withheldTexts = EnvironmentPayload<[String]>(prefix: "ATOLL_WITHHELD")
     private static let socket: Int32 = 3
 
     private var root: Int32
     private var output: Int32
     private var log: RotatingLog
+    private var stream: RedactingStream
     private var status: Int32?
     /// The processes that were stopped before the latest signal, and that a thaw leaves stopped.
     private var stoppedBefore: Set<Int32> = []
@@ -29,16 +33,23 @@ public struct ProcessTreeGuard {
         for stream in [STDOUT_FILENO, STDERR_FILENO] { dup2(ends[1], stream) }
         signal(SIGPIPE, SIG_DFL)
         guard let waiter = ChildEventWaiter() else { return LoggedProcess.cannotExecute }
+        guard let texts = self.withheldTexts.take() else { return LoggedProcess.cannotExecute }
         let root = ProcessSupervision.startAdoptingOrphans(["/bin/sh", "-c", arguments[1]])
         guard root > 0 else { return LoggedProcess.cannotExecute }
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_IGN) }
-        var parent = Self(root: root, output: ends[0], log: RotatingLog(path: arguments[0]))
+        var parent = Self(
+            root: root,
+            output: ends[0],
+            log: RotatingLog(path: arguments[0]),
+            stream: RedactingStream(Redactor(texts: texts))
+        )
         parent.serve(with: waiter)
         while parent.reapChildren() {
             parent.signalDescendants(SIGKILL)
             usleep(1_000)
         }
         while parent.copyOutput() {}
+        parent.log.append(parent.stream.finish())
         return parent.status ?? LoggedProcess.cannotExecute
     }
 
@@ -63,7 +74,7 @@ public struct ProcessTreeGuard {
     /// Returns whether there was any output.
     private mutating func copyOutput() -> Bool {
         let count = read(self.output, &self.buffer, self.buffer.count)
-        if count > 0 { self.log.append(Array(self.buffer[..<count])) }
+        if count > 0 { self.log.append(self.stream.append(Array(self.buffer[..<count]))) }
         return count > 0
     }
 

@@ -13,7 +13,7 @@ struct RotatingLog {
 
     init(path: String) {
         self.path = path
-        self.file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+        self.file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         self.size = Files.size(path)
     }
 

@@ -155,11 +155,12 @@ public import Topology
 
     /// Starts the copies one after another, so that the first region wins any election.
     ///
-    /// `prepare` returns the command of a copy that has none in its settings.
+    /// `prepare` may add variables, and returns the command of a copy whose settings have none.
     public func startCopies(
         in directory: String,
         environment: (ServiceSettings) -> ClientEnvironment,
-        prepare: (ServiceCopyOutcome, ClientEnvironment) async throws(ClusterError) -> String?,
+        prepare: (ServiceCopyOutcome, inout ClientEnvironment) async throws(ClusterError) ->
+            String?,
         isInterrupted: () -> Bool
     ) async throws(ClusterError) {
         try self.network.connect(self.copies)
@@ -175,16 +176,17 @@ public import Topology
             let folder = try settings.resolveDirectory(in: directory)
             let endpoint = try await self.openEndpoint(for: settings.name, in: copy.outcome.region)
             let base = environment(settings)
-            let variables = try self.environment(of: copy, from: base, endpoint: endpoint)
+            var variables = try self.environment(of: copy, from: base, endpoint: endpoint)
             let mustListen =
                 settings.name == self.routerSettings?.service || !settings.fixedPorts.isEmpty
                 || self.routerSettings?.pathServices.contains(settings.name) == true
                 || settings.healthPath != nil || settings.readyPath != nil
                 || settings.functions != nil || !settings.provides.isEmpty
             self.log("starting \(name)" + (mustListen ? "  \(copy.url)" : ""))
+            let command = try await prepare(copy.outcome, &variables) ?? settings.command
             copy.start(
                 ServiceCopy.Launch(
-                    command: try await prepare(copy.outcome, variables) ?? settings.command,
+                    command: command,
                     directory: folder,
                     environment: variables,
                     mustListen: mustListen

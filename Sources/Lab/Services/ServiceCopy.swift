@@ -5,6 +5,7 @@ import HTTP
 import HTTPClient
 import OperatingSystem
 import Primitives
+import Redaction
 import RunReports
 import ServiceRouting
 import Topology
@@ -131,6 +132,7 @@ import Topology
                 in: launch.directory,
                 environment: launch.environment,
                 logPath: self.outcome.logPath,
+                redactor: self.settings.redactor,
                 on: self.loop
             )
             process.onExit = { [weak self] in self?.handleExit() }

@@ -1,5 +1,6 @@
 public import CommandKit
 import Primitives
+public import Redaction
 import Topology
 
 /// One entry of an experiment's `services`.
@@ -28,6 +29,8 @@ public struct ServiceSettings: Equatable, Sendable {
     public var functions: FunctionSettings?
     /// The AWS services that this one emulates, by their names in SDKs, such as `sqs`.
     public var provides: [String] = []
+    /// Removes the run's withheld values from the logs of the copies.
+    public var redactor = Redactor()
 
     /// The names of the copies, such as `api@us-east-1`.
     public var copyNames: [String] { self.regions.map { "\(self.name)@\($0)" } }

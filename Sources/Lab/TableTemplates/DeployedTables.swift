@@ -6,7 +6,7 @@ public struct StackDeployment: Sendable {
     var service: String
     public var path: String
     var region: String
-    var parameters: [String: String]
+    public var parameters: [String: String]
 
     public init(service: String, path: String, region: String, parameters: [String: String]) {
         (self.service, self.path, self.region) = (service, path, region)

@@ -1,9 +1,11 @@
 """Atoll reads a generated SAM template as it reads what AWS's translator makes of it."""
 
+import contextlib
 import json
 import os
 import random
 import subprocess
+from pathlib import Path
 
 import boto3
 import pytest
@@ -190,10 +192,24 @@ def connect(api, service):
     return boto3.client(service, US, endpoint_url=url, **keys)
 
 
+def read_manifest(api, name):
+    """Returns the manifest from the environment with which a service's host was started."""
+    (folder,) = api.place.rglob(f"{name}@{US}.functions")
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if (process / "cmdline").read_text().endswith(f"function-host\0{folder}\0"):
+                lines = (process / "environ").read_text().split("\0")
+                variables = dict(line.split("=", 1) for line in lines if line)
+                parts = (
+                    variables.get(f"ATOLL_MANIFEST_{index}", "") for index in range(len(lines))
+                )
+                return "".join(parts)
+    pytest.fail(f"{name} has no host")
+
+
 def describe(api, name):
     """Returns the functions, routes and stream events of a service, without its name and ports."""
-    (path,) = api.place.rglob(f"{name}@{US}.functions/manifest.json")
-    manifest = json.loads(path.read_text().replace(name, "SERVICE"))
+    manifest = json.loads(read_manifest(api, name).replace(name, "SERVICE"))
     for function in manifest["functions"]:
         variables = function["variables"].items()
         function["variables"] = {key: text for key, text in variables if "ENDPOINT" not in key}

@@ -183,13 +183,14 @@ def test_variables_log_limits_and_services_that_never_stop_writing(tmp_path: Pat
         "replication": "2s",
         "services": {"api": API, "worker": worker},
         "after-start": "echo $ATOLL_API_EU_WEST_1_URL > url; curl -fs $(cat url)/health",
-        "verify": 'echo "${word}"',
+        "verify": 'echo "${word}" | tee verified',
         "expect": ["lost = 0"],
     }
     (tmp_path / "sub").mkdir()
     status, report = rehearse(tmp_path, plan, "--set", f"word={value}")
     assert status == 0, report["reason"]
-    assert report["verify"]["lastOutput"] == value and not list(tmp_path.rglob("injected"))
+    assert report["verify"]["lastOutput"] == "[withheld]" and not list(tmp_path.rglob("injected"))
+    assert (tmp_path / "verified").read_text() == value + "\n"
     us, eu = (
         dict(line.split("=", 1) for line in (tmp_path / "sub" / name).read_text().splitlines())
         for name in (US, EU)

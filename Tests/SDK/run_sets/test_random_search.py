@@ -43,8 +43,16 @@ def test_an_interrupted_search_continues_and_saves_its_failure(place: Path) -> N
     assert failure["failures"] >= 2 and len(failure["steps"]) <= 2
     assert (place / "app/app-seed-1.yaml").read_text() == "mine"
 
+    assert "out/mark" not in Path(report["search"]["experiment"]).read_text()
     saved = run_on_schedule(
-        [BINARY, "run", report["search"]["experiment"], "--json"],
+        [
+            BINARY,
+            "run",
+            report["search"]["experiment"],
+            "--json",
+            "--set",
+            f"MARK={place}/out/mark",
+        ],
         cwd=place / "app",
         env=env,
         capture_output=True,

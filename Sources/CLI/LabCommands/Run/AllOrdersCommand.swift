@@ -1,5 +1,6 @@
 import CommandKit
 import Experiments
+import Redaction
 import RunReports
 import RunSetAnalysis
 import RunSets
@@ -31,10 +32,12 @@ enum AllOrdersCommand {
         try plan.selectConsistency(command.optionValue("--consistency"))
         plan.isHeld = command.hasOption("--hold")
         try plan.prepareForTrials()
+        try plan.withholdValues(of: command)
         if command.hasOption("--check") {
             return try CheckCommand.run(plan, command: command, console: console)
         }
-        var options = AllOrdersRun.Options(version: version, command: self.commandLine(of: command))
+        let line = self.commandLine(of: plan.redaction(of: command).shown)
+        var options = AllOrdersRun.Options(version: version, command: line)
         options.trial = command.optionValue("--trial")
         options.directory = command.optionValue("--output")
         let run = AllOrdersRun(

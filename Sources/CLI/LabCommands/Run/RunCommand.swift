@@ -2,6 +2,7 @@ import CommandKit
 import Experiments
 import JSON
 import Primitives
+import Redaction
 import RunReports
 import RunSetAnalysis
 import RunSets
@@ -55,6 +56,7 @@ struct RunCommand {
         try self.applyProbeOptions(command, to: &plan)
         try self.applyApplicationOptions(command, to: &plan)
         try self.applyClockOption(command, to: &plan)
+        try plan.withholdValues(of: command, varied: ChildRun.variedNames)
         return plan
     }
 
@@ -274,7 +276,8 @@ struct RunCommand {
     }
 
     private func commandLine(isReal: Bool, consistency: String?) -> String {
-        var arguments = ["atoll", "run"] + self.command.positionals
+        let shown = self.plan.redaction(of: self.command, varied: ChildRun.variedNames).shown
+        var arguments = ["atoll", "run"] + shown.positionals
         let options =
             isReal ? ["--cluster", "--clock", "--expect", "--region", "--minute"] : ["--expect"]
         for option in options + [
@@ -283,12 +286,12 @@ struct RunCommand {
         ]
             + ExperimentPlan.probeOptions
         {
-            arguments += self.command.optionValues(option).flatMap { [option, $0] }
+            arguments += shown.optionValues(option).flatMap { [option, $0] }
         }
         if let consistency { arguments += ["--consistency", consistency] }
         let flags = ["--wait", "--immediate", "--keep-credentials", "--hold"]
         arguments += flags.filter(self.command.hasOption)
-        if !self.command.program.isEmpty { arguments += ["--"] + self.command.program }
+        if !shown.program.isEmpty { arguments += ["--"] + shown.program }
         return arguments.map(TextEscaper.quoteForShell).joined(separator: " ")
     }
 

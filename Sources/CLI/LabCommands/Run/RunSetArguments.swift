@@ -1,6 +1,7 @@
 import CommandKit
 import Experiments
 import Primitives
+import Redaction
 import RunSets
 import Topology
 import UserText
@@ -9,6 +10,9 @@ import UserText
 struct RunSetArguments {
     let command: ParsedCommand
     let plan: RunSetPlan
+    /// The command with a placeholder for each withheld value.
+    let shown: ParsedCommand
+    private let redactor: Redactor
     /// The command with only the options that every run gets.
     private let common: ParsedCommand
 
@@ -35,13 +39,16 @@ struct RunSetArguments {
             (Self.options + Self.neutralOptions + ["--repeat"]).contains($0.name)
         }
         let fixed = Self.takeScenarioParameters(from: &common, scenarios: scenarios)
-        self.plan = try RunSetPlan(
+        let plan = try RunSetPlan(
             scenarios: scenarios,
             varied: Self.parseVariedSettings(command),
             fixed: fixed,
             repeatCount: RunCommand.parseRepeatCount(command)
         ) { extra throws(UsageError) in try Self.loadPlan(common, adding: extra) }
-        (self.command, self.common) = (command, common)
+        let redaction = plan.base.redaction(of: command)
+        (self.command, self.common, self.plan) = (command, common, plan)
+        self.shown = redaction.shown
+        self.redactor = plan.base.redactor.adding(Redactor(withholding: redaction.withheld))
     }
 
     var isRandom: Bool { Self.selection(in: self.command) == ["random"] }
@@ -52,8 +59,12 @@ struct RunSetArguments {
         return "\(self.plan.base.name)-\(self.isRandom ? "random" : kind)"
     }
 
-    /// The arguments that must be the same to continue a set.
-    var identity: [String] { self.words(omitting: Self.neutralOptions) }
+    var identity: RunSetIdentity {
+        RunSetIdentity(
+            arguments: self.words(in: self.command, omitting: Self.neutralOptions),
+            shownArguments: self.words(in: self.shown, omitting: Self.neutralOptions)
+        )
+    }
 
     func loadPlan(adding extra: [RunSetPlan.Option]) throws(UsageError) -> ExperimentPlan {
         try Self.loadPlan(self.common, adding: extra)
@@ -64,10 +75,14 @@ struct RunSetArguments {
         options.experiment = self.command.positional(at: 0)
         options.arguments = self.common.options.flatMap(self.words(of:))
         options.program = self.command.program
+        let shownOptions = self.plan.base.redaction(of: self.common).shown.options
+        options.shownArguments = shownOptions.flatMap(self.words(of:))
+        (options.shownProgram, options.redactor) = (self.shown.program, self.redactor)
+        options.variedNames = try Self.parseVariedSettings(self.command).map(\.name)
         options.included = self.command.optionValues("--include")
         options.repeatCount = try RunCommand.parseRepeatCount(self.command)
         options.directory = self.command.optionValue("--output") ?? ""
-        options.command = (["atoll", "run"] + self.words(omitting: ["--json"]))
+        options.command = (["atoll", "run"] + self.words(in: self.shown, omitting: ["--json"]))
             .map(TextEscaper.quoteForShell).joined(separator: " ")
         if let text = self.command.optionValue("--jobs") {
             guard let jobs = Int(text), (1...Self.jobsMax).contains(jobs) else {
@@ -92,10 +107,10 @@ struct RunSetArguments {
         return options
     }
 
-    private func words(omitting names: [String]) -> [String] {
-        let options = self.command.options.filter { !names.contains($0.name) }
-        let program = self.command.program.isEmpty ? [] : ["--"] + self.command.program
-        return self.command.positionals + options.flatMap(self.words(of:)) + program
+    private func words(in command: ParsedCommand, omitting names: [String]) -> [String] {
+        let options = command.options.filter { !names.contains($0.name) }
+        let program = command.program.isEmpty ? [] : ["--"] + command.program
+        return command.positionals + options.flatMap(self.words(of:)) + program
     }
 
     private func words(of option: RunSetPlan.Option) -> [String] {

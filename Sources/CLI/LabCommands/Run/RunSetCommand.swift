@@ -95,7 +95,7 @@ struct RunSetCommand {
             settings,
             options: session.options,
             load: self.arguments.loadPlan,
-            values: self.arguments.command.optionValues,
+            values: self.arguments.shown.optionValues,
             log: self.progress.log
         ).run(on: executor) { printRow($0, $1) }
     }

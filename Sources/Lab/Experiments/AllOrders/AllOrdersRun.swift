@@ -54,7 +54,7 @@ public struct AllOrdersRun: Sendable {
         } else {
             directory = try .createNext(name)
         }
-        defer { directory.removeWorkingFiles() }
+        defer { directory.cleanUp(redactor: self.plan.redactor) }
         let report = try MainLoop.run { loop async -> Result<RunReport, ClusterError> in
             do throws(ClusterError) {
                 return .success(try await self.run(in: directory, on: loop))
@@ -62,7 +62,7 @@ public struct AllOrdersRun: Sendable {
                 return .failure(error)
             }
         }.get()
-        return (report, directory)
+        return (self.plan.redact(report, in: directory).report, directory)
     }
 
     @MainLoop private func run(in directory: RunDirectory, on loop: EventLoop)

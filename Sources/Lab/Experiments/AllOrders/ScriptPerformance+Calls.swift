@@ -23,7 +23,6 @@ extension ScriptPerformance {
     private static let serialRivalTime: Nanoseconds = .milliseconds(200)
     /// How long messages wait for a call to end; the call may itself wait for their function.
     private static let messageHoldTime: Nanoseconds = .seconds(2)
-    private static let excerptBytesMax = 200
 
     func perform(_ plan: PlannedCall) async throws(CheckStopped) {
         let isSpecial = plan.failingWrite != nil || plan.rival != nil
@@ -96,7 +95,7 @@ extension ScriptPerformance {
         call.span = start...max(start, LocalTimeFormat.now)
         (call.request, call.status) = (response.request, response.status)
         (call.location, call.problem) = (response.location, response.problem)
-        call.excerpt = String(decoding: response.body.prefix(Self.excerptBytesMax), as: UTF8.self)
+        call.excerpt = response.excerpt
         if response.body.count > TrialStage.bodyBytesMax { self.stage.countTruncatedBody() }
         call.setBody(Array(response.body.prefix(TrialStage.bodyBytesMax)))
         if response.isTimedOut {

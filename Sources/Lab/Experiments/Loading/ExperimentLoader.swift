@@ -1,6 +1,7 @@
 public import CommandKit
 import Functions
 public import Primitives
+import TableTemplates
 import Topology
 
 /// Finds and reads an experiment or an FIS template, and returns its plan.
@@ -43,6 +44,7 @@ public struct ExperimentLoader {
             throw UsageError(experiment: error)
         }
         try self.readFunctions(of: &plan)
+        plan.disclosure.noEchoValues = Self.findNoEchoValues(of: plan)
         // The reader has checked the names if the file has parameters or a router.
         if plan.parameters.isEmpty, plan.router == nil,
             self.parameters.keys.contains(where: { scenario?.accepts($0) != true })
@@ -113,6 +115,14 @@ public struct ExperimentLoader {
         plan.isImmediate = self.isImmediate
         plan.keepsCredentials = self.keepsCredentials
         return plan
+    }
+
+    private static func findNoEchoValues(of plan: ExperimentPlan) -> [String] {
+        let deployments = plan.functionServices.flatMap(\.deployments)
+        let templates =
+            plan.tables.map { ($0, plan.templateParameters) }
+            + deployments.map { ($0.path, $0.parameters) }
+        return templates.flatMap { TemplateParameters.findNoEchoValues(inFileAt: $0, given: $1) }
     }
 
     /// Reads the services' templates, which also define the tables if the experiment lists none.

@@ -4,6 +4,7 @@ import ExperimentMetrics
 import History
 import JSON
 import Primitives
+import Redaction
 
 /// Builds the lines of `lost-writes.jsonl`, and counts the values that they lack.
 @MainLoop final class LostWriteEncoder {
@@ -15,14 +16,22 @@ import Primitives
     /// The number of lines that lack a value, by field and reason.
     private(set) var gaps: [String: Int] = [:]
     private(set) var incompleteCount = 0
+    private(set) var redactedCount = 0
+    private let redactor: Redactor
     private var size = 0
 
     /// Each line repeats its winner and its item, so the export can outgrow the log of requests.
     private static let bytesMax = 4 << 30
     private static let unlogged = "the log of requests lacks it; that log holds at most 1 GiB"
 
-    init(bodies: WriteBodyIndex, finalItems: FinalItemReader, origin: Nanoseconds, now: Nanoseconds)
-    {
+    init(
+        bodies: WriteBodyIndex,
+        finalItems: FinalItemReader,
+        origin: Nanoseconds,
+        now: Nanoseconds,
+        redactor: Redactor
+    ) {
+        self.redactor = redactor
         (self.bodies, self.finalItems, self.origin) = (bodies, finalItems, origin)
         self.wallOffset = LocalTimeFormat.now &- now
     }
@@ -52,7 +61,10 @@ import Primitives
                 self.gaps["\(gap.name): \(gap.value.string ?? "")", default: 0] += 1
             }
         }
-        let bytes = line.serialized() + [UInt8(ascii: "\n")]
+        var shown = self.redactor.redact(line)
+        for name in ["kind", "fate", "cause"] { shown[name] = line[name] }
+        if shown != line { self.redactedCount += 1 }
+        let bytes = shown.serialized() + [UInt8(ascii: "\n")]
         self.size += bytes.count
         return bytes
     }

@@ -2,6 +2,7 @@ import CommandKit
 import EventLoop
 import ExperimentMetrics
 import OperatingSystem
+import Redaction
 import RunReports
 import Services
 import TemporaryClusters
@@ -14,10 +15,11 @@ import Topology
 @MainLoop struct LostWriteExport {
     private let cluster: TestClusterHandle
     private let bodyLog: String
+    private let redactor: Redactor
 
     /// Creates the log of requests, which makes the gateway fill it.
-    init(_ cluster: TestClusterHandle) {
-        self.cluster = cluster
+    init(_ cluster: TestClusterHandle, redactor: Redactor) {
+        (self.cluster, self.redactor) = (cluster, redactor)
         self.bodyLog = cluster.records[0] + ".writes"
         // A killed run may have left a full log.
         self.stopRecording()
@@ -44,7 +46,8 @@ import Topology
                 lostRegions: Array(measures.observation.lostRegions)
             ),
             origin: events.firstRequest ?? measures.span.from,
-            now: loop.now
+            now: loop.now,
+            redactor: self.redactor
         )
         let path = Self.nextPath(in: directory)
         var notes = Self.caveats(count: writes.count, measures: measures, events: events)
@@ -66,6 +69,10 @@ import Topology
         }
         notes += encoder.gaps.sorted { $0.key < $1.key }.map {
             "\(DisplayFormat.pluralize($1, "line")) without \($0)"
+        }
+        if encoder.redactedCount > 0 {
+            let lines = DisplayFormat.pluralize(encoder.redactedCount, "line")
+            notes.append("\(lines) with \(Redactor.placeholder) in place of a withheld value")
         }
         var summary = RunReport.LossExport()
         summary.path = path

@@ -126,6 +126,7 @@ public struct ExperimentPlan: Sendable {
     var verify: VerifyCommand?
     /// The values of the file's `parameters`, after `--set`.
     public internal(set) var parameters: [String: String] = [:]
+    var disclosure = PlanDisclosure()
     /// The values for the parameters of CloudFormation templates.
     var templateParameters: [String: String] = [:]
     /// The services that consist of Lambda functions, with the contents of their templates.

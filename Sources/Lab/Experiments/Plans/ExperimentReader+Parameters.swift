@@ -10,6 +10,11 @@ extension ExperimentReader {
         ["probe", "command"], ["steps", "run"], ["services", "*"], ["services", "*", "command"],
         ["operator", "run"], ["operator", "failback", "run"],
     ]
+    /// The keys whose values Atoll parses by its own grammar, and passes to no program.
+    private static let settingKeys = [
+        "add-replicas", "alarms", "clock", "consistency", "dax", "global-endpoint", "load",
+        "regions", "replication", "router", "steps", "time", "witness",
+    ]
     private static let expandedBytesMax = 1 << 20
 
     /// Returns the declared parameters with the values of `--set`.
@@ -85,6 +90,25 @@ extension ExperimentReader {
             settings + [YAMLEntry(key: "ttl", line: router.line, value: value)]
         )
         return YAMLNode(line: root.line, content: .mapping(entries))
+    }
+
+    /// Returns the parameters that are a whole setting of Atoll, or a part of an expectation.
+    ///
+    /// A baseline identifies an expectation by its text, so all of that text is shown.
+    static func findSettingParameters(in root: YAMLNode) -> Set<String> {
+        var names: Set<String> = []
+        var pending = root.entries.map { (path: [$0.key], node: $0.value) }
+        while let (path, node) = pending.popLast() {
+            pending += node.elements.map { (path, $0) }
+            pending += node.entries.map { (path + [$0.key], $0.value) }
+            guard let text = node.text, !self.commandPaths.contains(path) else { continue }
+            _ = VariableText.expand(text) { name in
+                let isSetting = text == "${\(name)}" && self.settingKeys.contains(path[0])
+                if isSetting || ["expect", "scenarios"].contains(path[0]) { names.insert(name) }
+                return nil
+            }
+        }
+        return names
     }
 
     /// Replaces `${NAME}` in every value that is not a command.

@@ -65,6 +65,10 @@ public struct ExperimentReader: YAMLConfigReader {
         let expanded = reader.expandParameters(parameters, in: root)
         var plan = try reader.readPlan(expanded, timeScale: time)
         plan?.parameters = parameters
+        plan?.disclosure.settingNames = Self.findSettingParameters(in: root)
+        for entry in root["parameters"]?.entries ?? [] {
+            plan?.disclosure.defaults[entry.key] = entry.value.text
+        }
         guard let plan, reader.errors.isEmpty else {
             throw TopologyError(diagnostics: reader.sortedErrors)
         }

@@ -2,6 +2,7 @@ import CommandKit
 import EventLoop
 import HTTP
 import Primitives
+import Redaction
 import ServiceRouting
 import Topology
 
@@ -28,10 +29,12 @@ struct ProbeSettings: Sendable {
     var directory: String?
     private var method: String?
     private var body: String?
-    private var headers: [(name: String, value: String)] = []
+    private(set) var headers: [(name: String, value: String)] = []
     private var statuses: [ClosedRange<Int>] = []
     /// The text that the body of a successful response contains.
     private var match: String?
+    /// Removes withheld values from ``match`` before a failure quotes its start.
+    var redactor = Redactor()
     private var rate: Int?
     /// A call that takes longer has failed.
     private(set) var timeout: Nanoseconds = .seconds(1)
@@ -84,6 +87,12 @@ struct ProbeSettings: Sendable {
         case .url(let url): "\(self.effectiveMethod) \(url.text)"
         case .command(let line): line
         }
+    }
+
+    /// Every setting that is the user's own text.
+    var texts: [String] {
+        [self.text] + self.headers.map { "\($0.name): \($0.value)" }
+            + [self.body, self.match].compactMap { $0 }
     }
 
     // MARK: The router
@@ -240,7 +249,7 @@ struct ProbeSettings: Sendable {
         guard let match = self.match else { return nil }
         let text = Self.expandPlaceholder(in: match, callNumber: number)
         guard response.body.firstRange(of: Array(text.utf8)) == nil else { return nil }
-        return "the body lacks \(ExperimentReader.quoted(match))"
+        return "the body lacks \(ExperimentReader.quoted(self.redactor.redact(match)))"
     }
 
     func accepts(status: Int) -> Bool {

@@ -2,6 +2,7 @@ public import CommandKit
 import Dashboard
 public import JSON
 import Primitives
+import Redaction
 public import RunReports
 import UserText
 import VerdictViews
@@ -22,7 +23,7 @@ public enum ReportFiles {
     }
 
     public static func write(_ bytes: [UInt8], to path: String) throws(ClusterError) {
-        do { try Files.write(bytes, to: path) } catch {
+        do { try Files.writeForOwner(bytes, to: path) } catch {
             throw ClusterError(error.description, hint: "Check free disk space: df -h .")
         }
     }

@@ -14,7 +14,7 @@ extension RunRecord {
         report.isInterrupted = self.events.isInterrupted
         report.isOptimized = BuildConfiguration.isOptimized
         report.regions = self.measures.names.regions
-        report.parameters = self.plan.parameters
+        report.parameters = self.plan.shownParameters
         let model = self.events.replication ?? ReplicationLagModel(self.plan.topology.replication)
         report.replication = model.summary(isStrong: self.plan.isStrong)
         report.traffic = self.traffic
@@ -42,7 +42,7 @@ extension RunRecord {
         var traffic = RunReport.Traffic()
         switch self.plan.traffic {
         case .program(let line): traffic.command = line
-        case .command(let arguments): traffic.command = arguments.joined(separator: " ")
+        case .command: traffic.command = self.plan.shownProgram?.joined(separator: " ")
         case .load(let load):
             traffic.by = .load
             traffic.command = load.text

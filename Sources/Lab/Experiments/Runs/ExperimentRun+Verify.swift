@@ -2,6 +2,7 @@ import CommandKit
 import EventLoop
 import ExperimentMetrics
 import Primitives
+import Redaction
 import Services
 import TemporaryClusters
 import Topology
@@ -73,6 +74,7 @@ extension ExperimentRun {
                 in: self.plan.directory,
                 environment: self.verifyEnvironment,
                 logPath: self.directory.logs + "/verify.log",
+                redactor: self.plan.redactor,
                 on: self.loop
             )
         } catch {

@@ -3,8 +3,10 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import ExperimentMetrics
+import JSON
 import OperatingSystem
 import Primitives
+import Redaction
 import RunReports
 import Services
 import SimulationHost
@@ -24,6 +26,7 @@ struct RealClusterRun {
     struct Artifacts: Sendable {
         var timeline: [UInt8]?
         var traffic: [UInt8]?
+        var redactor = Redactor()
 
         /// Writes the files, replacing those of an earlier repetition.
         func write(to directory: RunDirectory) {
@@ -31,8 +34,14 @@ struct RealClusterRun {
                 (self.timeline, directory.timeline), (self.traffic, directory.traffic),
             ] {
                 try? Files.remove(path)
-                if let bytes { try? Files.write(bytes, to: path) }
+                if let bytes { try? Files.writeForOwner(self.redact(bytes), to: path) }
             }
+        }
+
+        private func redact(_ bytes: [UInt8]) -> [UInt8] {
+            guard self.redactor.redact(bytes) != bytes else { return bytes }
+            let json = try? JSONValue(parsing: bytes)
+            return json.map { self.redactor.redact($0).serialized() } ?? self.redactor.redact(bytes)
         }
     }
 
@@ -41,7 +50,7 @@ struct RealClusterRun {
         in directory: RunDirectory,
         identity: RunMetadata
     ) throws(ClusterError) -> Outcome {
-        defer { directory.removeWorkingFiles() }
+        defer { directory.cleanUp(redactor: self.plan.redactor) }
         return try MainLoop.run { loop in
             await self.runExperiment(in: directory, identity: identity, on: loop)
         }.get()
@@ -65,7 +74,7 @@ struct RealClusterRun {
                 cluster = try await self.startCluster(in: directory, on: loop)
             }
             self.progress.log("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
-            let export = LostWriteExport(cluster)
+            let export = LostWriteExport(cluster, redactor: self.plan.redactor)
             defer { export.stopRecording() }
             let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
             do throws(ClusterError) {
@@ -81,9 +90,10 @@ struct RealClusterRun {
                     since: cluster.isOwn ? 0 : since,
                     on: loop
                 )
-                var report = await BackgroundThreadRunner.run(on: loop) {
-                    record.makeReport(identity)
+                let redacted = await BackgroundThreadRunner.run(on: loop) {
+                    record.plan.redact(record.makeReport(identity), in: directory)
                 }
+                var report = redacted.report
                 report.warnOfBusyMachine(hasMetSaturation: machine.hasMetSaturation)
                 report.lostWriteExport = await export.write(
                     record.measures,
@@ -97,7 +107,12 @@ struct RealClusterRun {
                 let timeline = await cluster.fetchTimeline(lastSeconds: seconds)
                 await run.stopOrHealCluster()
                 if self.plan.keepsCluster { self.keep(cluster.state, in: directory) }
-                return .success((report, Artifacts(timeline: timeline, traffic: run.trafficUsage)))
+                let artifacts = Artifacts(
+                    timeline: timeline,
+                    traffic: run.trafficUsage,
+                    redactor: redacted.applied
+                )
+                return .success((report, artifacts))
             } catch {
                 await run.stopOrHealCluster()
                 throw error
@@ -193,7 +208,9 @@ struct RealClusterRun {
     private func prepareRunDirectory(_ directory: RunDirectory) throws(ClusterError) {
         do throws(FileError) {
             try Files.write(self.plan.topologyText, to: directory.topology)
-            try Files.createDirectory(directory.record)
+            for folder in [directory.record, directory.cluster, directory.files] {
+                try Files.createPrivateDirectory(folder)
+            }
         } catch {
             throw ClusterError(error.description, hint: "Check free disk space: df -h .")
         }
@@ -241,8 +258,11 @@ struct RealClusterRun {
 }
 
 extension RunDirectory {
-    /// Deletes a run's history and data.
-    func removeWorkingFiles() {
+    /// Deletes a run's history and data, and redacts the cluster's log, which names its tables.
+    func cleanUp(redactor: Redactor) {
+        if let log = try? Files.read(self.clusterLog) {
+            try? Files.writeForOwner(redactor.redact(log), to: self.clusterLog)
+        }
         try? Files.remove(self.record)
         if !self.hasKeptCluster { try? Files.remove(self.cluster) }
         try? Files.remove(self.tablesInUse)

@@ -7,6 +7,7 @@ import YAML
 /// A copy of an experiment that has other steps, and includes the options of the command line.
 ///
 /// It is saved in the experiment's folder, so relative paths and commands keep their meaning.
+/// It has a placeholder for each withheld value, and runs only once that value is given again.
 public struct ExperimentExport {
     private let plan: ExperimentPlan
     private var root = YAMLNode(mapping: [])
@@ -15,6 +16,8 @@ public struct ExperimentExport {
     public static let remainingFlags = ["--wait", "--immediate", "--keep-credentials"]
 
     /// Reads the experiment `name`, from which `plan` was loaded with the options in `values`.
+    ///
+    /// `values` returns the options as files may show them.
     public init(named name: String?, plan: ExperimentPlan, values: (String) -> [String])
         throws(UsageError)
     {
@@ -42,29 +45,49 @@ public struct ExperimentExport {
             let entries = own.filter { !$0.entries.isEmpty } + plan.tables.map { YAMLNode($0) }
             self.root.set("tables", to: YAMLNode(line: 1, content: .sequence(entries)))
         }
-        if case .command(let words) = plan.traffic {
+        if let words = plan.shownProgram {
             let line = "exec " + words.map(TextEscaper.quoteForShellScript).joined(separator: " ")
             self.root.set("load", to: nil)
             self.root.set("program", to: YAMLNode(self.inCurrentDirectory(line)))
         }
         self.includeParameters(values("--set"))
+        self.includeTemplateParameters(values("--parameter"))
         self.includeProbe(values)
         self.root.set("scenarios", to: nil)
         self.root.set("expect", to: YAMLNode(list: plan.expectations.map(\.text)))
     }
 
     private mutating func includeParameters(_ settings: [String]) {
-        var values = self.plan.parameters.filter { name, _ in
-            self.root["parameters"]?[name] != nil || settings.contains { $0.hasPrefix(name + "=") }
+        var values = self.plan.parameters.filter { name, _ in self.root["parameters"]?[name] != nil
+        }
+        for name in values.keys {
+            // References stay as they are, because they may lead to a withheld value.
+            guard let text = self.root["parameters"]?[name]?.text, text.contains("${") else {
+                continue
+            }
+            values[name] = text
+        }
+        for (name, value) in settings.map(Self.splitAssignment)
+        where self.plan.parameters[name] != nil {
+            values[name] = value
         }
         self.root = ExperimentReader.applyingTTL(from: &values, to: self.root)
-        let groups = [
-            ("parameters", values), ("template-parameters", self.plan.templateParameters),
-        ]
-        for (key, values) in groups where !values.isEmpty {
-            let entries = values.sorted { $0.key < $1.key }.map { ($0.key, YAMLNode($0.value)) }
-            self.root.set(key, to: YAMLNode(mapping: entries))
+        guard !values.isEmpty else { return }
+        let entries = values.sorted { $0.key < $1.key }.map { ($0.key, YAMLNode($0.value)) }
+        self.root.set("parameters", to: YAMLNode(mapping: entries))
+    }
+
+    private mutating func includeTemplateParameters(_ settings: [String]) {
+        for (name, value) in settings.map(Self.splitAssignment) {
+            var node = self.root["template-parameters"] ?? YAMLNode(mapping: [])
+            node.set(name, to: YAMLNode(value))
+            self.root.set("template-parameters", to: node)
         }
+    }
+
+    private static func splitAssignment(_ text: String) -> (name: String, value: String) {
+        let name = text.prefix { $0 != "=" }
+        return (String(name), String(text[name.endIndex...].dropFirst()))
     }
 
     private mutating func includeProbe(_ values: (String) -> [String]) {
@@ -73,10 +96,12 @@ public struct ExperimentExport {
         }
         let kept = self.root["probe"]?.entries.filter { !["url", "command"].contains($0.key) }
         var node = YAMLNode(line: 1, content: .mapping(kept ?? []))
+        let own = self.root["probe"].flatMap { $0["url"] ?? $0["command"] ?? $0 }
+        let target = values("--probe").last ?? own?.text ?? ""
         switch probe.target {
-        case .url(let url): node.set("url", to: YAMLNode(url.text))
-        case .command(let line):
-            let moved = probe.directory == nil ? line : self.inCurrentDirectory(line)
+        case .url: node.set("url", to: YAMLNode(target))
+        case .command:
+            let moved = probe.directory == nil ? target : self.inCurrentDirectory(target)
             node.set("command", to: YAMLNode(moved))
         }
         for setting in ProbeSettings.Setting.allCases where setting != .header {

@@ -100,10 +100,9 @@ extension ExperimentPlan {
             self.router != nil, self.templateParameters
         )
         let entry = YAMLEntry(key: "steps", line: scenario.steps.line, value: scenario.steps)
-        let root = reader.expandParameters(
-            values,
-            in: YAMLNode(line: 1, content: .mapping([entry]))
-        )
+        let written = YAMLNode(line: 1, content: .mapping([entry]))
+        self.disclosure.settingNames.formUnion(ExperimentReader.findSettingParameters(in: written))
+        let root = reader.expandParameters(values, in: written)
         if let fields = reader.readFields(root, of: "the scenario", known: ["steps"]) {
             reader.readAndCheckSteps(fields, into: &self)
         }

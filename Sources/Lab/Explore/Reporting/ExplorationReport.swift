@@ -63,7 +63,7 @@ public struct ExplorationReport: Codable, Sendable {
     public var failOn: [FindingCategory]
 
     init(_ options: ExploreOptions) {
-        (self.command, self.seed) = (options.command, options.seed)
+        (self.command, self.seed) = (options.shownCommand, options.seed)
         self.failOn = options.failingClasses
         self.consistency = options.isStrong ? "strong" : "eventual"
     }

@@ -2,6 +2,7 @@ public import CommandKit
 import Emulators
 public import ExploreAnalysis
 import JSON
+import Redaction
 import UserText
 
 /// A finding with all that `--replay` needs to repeat it.
@@ -9,6 +10,7 @@ public struct ReplayFile: Codable, Sendable {
     private static let currentFormat = 1
 
     var format = Self.currentFormat
+    /// The test command, with a placeholder for each withheld argument.
     public var command: [String]
     public var isStrong: Bool
     public var port: UInt16
@@ -162,12 +164,13 @@ public enum FindingFiles {
             "\(folder)/\(finding.id)"
             + (finding.isAccepted(by: options.accepted) ? "-accepted" : "")
         if !log.isEmpty {
-            try Files.write(Array(TextEscaper.sanitizeOutput(log + "\n").utf8), to: stem + ".log")
+            let text = TextEscaper.sanitizeOutput(options.redactor.redact(log) + "\n")
+            try Files.writeForOwner(Array(text.utf8), to: stem + ".log")
             finding.log = stem + ".log"
         }
         guard finding.trial != nil else { return }
         let json = JSONValue(encoding: ReplayFile(finding, options))
-        try Files.write(Array((json.prettyPrinted() + "\n").utf8), to: stem + ".json")
+        try Files.writeForOwner(Array((json.prettyPrinted() + "\n").utf8), to: stem + ".json")
         finding.replay = stem + ".json"
     }
 
@@ -197,8 +200,10 @@ public enum FindingFiles {
 
 extension ReplayFile {
     init(_ finding: ExplorationFinding, _ options: ExploreOptions) {
-        (self.command, self.isStrong, self.port) = (options.command, options.isStrong, options.port)
-        (self.includesTestCode, self.finding) = (options.includesTestCode, finding)
+        self.command = options.shownCommand(replaying: finding)
+        (self.isStrong, self.port) = (options.isStrong, options.port)
+        self.includesTestCode = options.includesTestCode
+        self.finding = options.redactor.redact(finding, with: [finding])
         (self.failOn, self.runner) = (options.failingClasses, options.runner)
         self.declarations = options.declarations.map(\.text)
         self.runner?.isolation = finding.isolation

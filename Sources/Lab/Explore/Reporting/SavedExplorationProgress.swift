@@ -5,6 +5,7 @@ import EventLoop
 import ExploreAnalysis
 import JSON
 import Primitives
+import Redaction
 
 /// The progress of an unfinished exploration, from which the next one continues.
 struct SavedExplorationProgress: Codable, Sendable {
@@ -34,6 +35,8 @@ struct ProgressFile {
         /// The hashes of other files that sent requests.
         var otherFiles: [String: UInt64]
         var progress: SavedExplorationProgress
+        /// Nil if the command has no withheld argument.
+        var command: SaltedDigest?
     }
 
     private static let entriesMax = 50_000
@@ -52,8 +55,13 @@ struct ProgressFile {
     /// Nil if the working directory is too large to check.
     private let sources: UInt64?
     private var otherFiles: [String: UInt64] = [:]
+    private let options: ExploreOptions
+    private let digest: SaltedDigest?
 
     init(in folder: String, _ options: ExploreOptions) {
+        self.options = options
+        self.digest =
+            options.command == options.shownCommand ? nil : SaltedDigest(of: options.command)
         var settings = [
             Files.currentDirectory, options.emulator?.rawValue ?? "",
             "\(options.isStrong) \(options.isWholeCommand) \(options.includesTestCode)",
@@ -64,12 +72,13 @@ struct ProgressFile {
         settings += options.runner.arguments + options.tests.sorted()
         settings += options.declarations.map(\.text).sorted()
         let words =
-            options.command + options.effects.map(\.name) + options.failingClasses.map(\.rawValue)
+            options.shownCommand + options.effects.map(\.name)
+            + options.failingClasses.map(\.rawValue)
             + settings + options.accepted.sorted()
         self.path =
             "\(folder)/progress-\(String(XXHash64.hash(Array(words.shellLine.utf8)), radix: 16))"
         self.sources = Self.listSourceFiles().map { files in
-            let lines = (files + options.command).map { "\($0) \(Self.hashFile(at: $0))" }
+            let lines = (files + options.shownCommand).map { "\($0) \(Self.hashFile(at: $0))" }
             return XXHash64.hash(Array(lines.joined().utf8))
         }
     }
@@ -79,6 +88,7 @@ struct ProgressFile {
         guard Files.size(self.path) <= Self.fileBytesMax,
             let contents: Contents = try? JSONValue(parsing: Files.read(self.path)).decoded(),
             contents.sources == self.sources,
+            contents.command?.matches(self.options.command) != false,
             contents.otherFiles.allSatisfy({ Self.hashFile(at: $0.key) == $0.value })
         else { return nil }
         self.otherFiles = contents.otherFiles
@@ -96,8 +106,16 @@ struct ProgressFile {
     /// Saves the progress, and returns whether a later run can continue from it.
     @discardableResult func save(_ progress: SavedExplorationProgress) -> Bool {
         guard let sources = self.sources else { return false }
-        let contents = Contents(sources: sources, otherFiles: self.otherFiles, progress: progress)
-        return (try? Files.write(JSONValue(encoding: contents).serialized(), to: self.path)) != nil
+        var progress = progress
+        progress.findings = self.options.redactor.redact(progress.findings, with: progress.findings)
+        let contents = Contents(
+            sources: sources,
+            otherFiles: self.otherFiles,
+            progress: progress,
+            command: self.digest
+        )
+        return (try? Files.writeForOwner(JSONValue(encoding: contents).serialized(), to: self.path))
+            != nil
     }
 
     func remove() { try? Files.remove(self.path) }

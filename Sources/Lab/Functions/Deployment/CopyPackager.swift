@@ -1,5 +1,4 @@
 import CommandKit
-import JSON
 import Primitives
 import Services
 import Topology
@@ -16,11 +15,11 @@ struct CopyPackager {
     private static let endpointPrefix = "AWS_ENDPOINT_URL"
     private static let proxyVariables = ["http_proxy", "https_proxy", "all_proxy", "no_proxy"]
 
-    /// Writes the runtime clients, the inline and archived code, and the manifest.
+    /// Writes the runtime clients and the inline and archived code, and returns the manifest.
     ///
     /// `endpoints` has the port of each function's own DynamoDB endpoint.
     func write(_ stack: FunctionStack, port: UInt16, endpoints: [String: UInt16])
-        throws(ClusterError)
+        throws(ClusterError) -> HostManifest
     {
         func makeError(_ error: FileError) -> ClusterError {
             ClusterError(error.description, hint: "Check free disk space: df -h .")
@@ -28,15 +27,15 @@ struct CopyPackager {
         do { try Files.remove(self.folder) } catch { throw makeError(error) }
         var stack = stack
         stack.functions = try self.unpackArchives(of: stack.functions)
-        do { try self.writeFiles(stack, port: port, endpoints: endpoints) } catch {
+        do { return try self.writeFiles(stack, port: port, endpoints: endpoints) } catch {
             throw makeError(error)
         }
     }
 
     private func writeFiles(_ stack: FunctionStack, port: UInt16, endpoints: [String: UInt16])
-        throws(FileError)
+        throws(FileError) -> HostManifest
     {
-        try Files.createDirectory(self.folder)
+        try Files.createPrivateDirectory(self.folder)
         for name in EmbeddedFiles.names where name.hasPrefix("runtimes/") {
             try Files.write(
                 EmbeddedFiles.bytes(of: name),
@@ -50,7 +49,7 @@ struct CopyPackager {
             functions[index].variables =
                 self.makeVariables(of: functions[index], endpoint: endpoints[functions[index].id])
         }
-        let manifest = HostManifest(
+        return HostManifest(
             region: self.region,
             port: port,
             invocationPort: self.environment.invocationPort,
@@ -59,15 +58,13 @@ struct CopyPackager {
             routes: stack.routes,
             removedVariables: self.removedVariables
         )
-        let bytes = JSONValue(encoding: manifest).serialized()
-        try Files.write(bytes, to: self.folder + "/" + HostManifest.fileName)
     }
 
     private func writeInlineCode(of function: inout FunctionDefinition, number: Int)
         throws(FileError)
     {
         guard let code = function.inlineCode.take() else { return }
-        function.folder = "\(self.folder)/inline-\(number)"
+        function.folder = "\(Self.archivesFolder(in: self.folder))/inline-\(number)"
         try Files.createDirectory(function.folder)
         let file = function.runtime == .python ? "/index.py" : "/index.js"
         try Files.write(Array(code.utf8), to: function.folder + file)
@@ -96,7 +93,7 @@ struct CopyPackager {
         }
     }
 
-    /// Returns the folder with a copy's unpacked archives, which a finished run does not need.
+    /// Returns the folder with a copy's unpacked and inline code, which is deleted after the run.
     static func archivesFolder(in folder: String) -> String { folder + "/archives" }
 
     private func makeCommand(of function: FunctionDefinition) -> [String] {

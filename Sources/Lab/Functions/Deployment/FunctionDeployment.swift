@@ -4,6 +4,7 @@ import ControlAPI
 import EventLoop
 public import ExperimentMetrics
 import HTTPClient
+import Redaction
 public import Services
 public import TemporaryClusters
 public import Topology
@@ -46,7 +47,9 @@ import UserText
     }
 
     /// Prepares a copy's functions, and returns its command; nil if it has no functions.
-    public func prepare(_ copy: ServiceCopyOutcome, environment: ClientEnvironment)
+    ///
+    /// It adds the manifest of the copy's host to `environment`.
+    public func prepare(_ copy: ServiceCopyOutcome, environment: inout ClientEnvironment)
         async throws(ClusterError) -> String?
     {
         guard let service = self.services.first(where: { $0.name == copy.service }) else {
@@ -84,13 +87,14 @@ import UserText
         }
         let folder =
             Files.parentDirectory(of: Files.absolutePath(copy.logPath)) + "/\(copy.name).functions"
-        try CopyPackager(
+        let manifest = try CopyPackager(
             service: service,
             region: copy.region,
             environment: environment,
             folder: folder
         )
         .write(stack, port: copy.port, endpoints: endpoints)
+        environment = HostManifest.payload.add(manifest, to: environment)
         self.copies.append(
             Copy(
                 service: service,
@@ -123,7 +127,7 @@ import UserText
         }
     }
 
-    /// Deletes the code that was unpacked from archives; call it after the copies have stopped.
+    /// Deletes the code that was unpacked or inline; call it after the copies have stopped.
     public func removeUnpackedCode() {
         for copy in self.copies { try? Files.remove(CopyPackager.archivesFolder(in: copy.folder)) }
     }

@@ -3,11 +3,13 @@ import EventLoop
 import JSON
 import OperatingSystem
 import Primitives
+import Redaction
 import UserText
 
 /// The description of one copy that a run passes to its ``FunctionHost``.
 struct HostManifest: Codable, Sendable {
-    static let fileName = "manifest.json"
+    /// No file holds the manifest, because the functions' variables may be secret.
+    static let payload = EnvironmentPayload<HostManifest>(prefix: "ATOLL_MANIFEST")
 
     var region: String
     var port: UInt16
@@ -46,12 +48,10 @@ public final class FunctionHost {
     private var servers: [RequestServer] = []
 
     public static func run(_ arguments: [String]) -> Int32 {
-        guard arguments.count == 1,
-            let bytes = try? Files.read(arguments[0] + "/" + HostManifest.fileName),
-            let manifest: HostManifest = try? JSONValue(parsing: bytes).decoded(),
+        guard arguments.count == 1, let manifest = HostManifest.payload.take(),
             let loop = try? EventLoop()
         else {
-            self.log("cannot read the copy's \(HostManifest.fileName); run the experiment again")
+            self.log("cannot read the copy's manifest; run the experiment again")
             return ExitCode.failed
         }
         raiseFileDescriptorLimit()

@@ -19,6 +19,8 @@ final class CampaignDriver {
         var status: Int?
         var problem: String?
         var notes: [String]?
+        /// The end of the run's output, which may hold withheld values.
+        var output: String?
     }
 
     private let loop: EventLoop

@@ -2,6 +2,7 @@ public import CommandKit
 import Experiments
 import JSON
 import Primitives
+import Redaction
 import RunReports
 import UserText
 import VerdictViews
@@ -27,6 +28,7 @@ public final class CampaignExecutor: RunExecutor {
             var arguments: [String]
             var directory: String
             var timeoutSeconds: Int
+            var variables: [String: String]
         }
 
         var runs: [Run]
@@ -132,13 +134,19 @@ public final class CampaignExecutor: RunExecutor {
             key: request.key,
             arguments: self.options.commandArguments(adding: request.arguments),
             directory: self.options.runDirectory(forKey: request.key),
-            timeoutSeconds: max(1, Int((request.timeout ?? self.options.timeout) / .seconds(1)))
+            timeoutSeconds: max(1, Int((request.timeout ?? self.options.timeout) / .seconds(1))),
+            variables: [ChildRun.variedVariable: self.options.variedNames.joined(separator: ",")]
         )
     }
 
     /// Accepts a report only if the exit status on the worker confirms its verdict.
     private func readResult(of key: String, after event: CampaignDriver.Event) -> RunResult {
         var result = RunResult(key: key, directory: self.options.runDirectory(forKey: key))
+        let redactor = self.options.redactor
+        if let output = event.output {
+            let log = result.directory + ChildRun.logFile
+            try? Files.writeForOwner(redactor.redact(Array(output.utf8)), to: log)
+        }
         result.notes = (event.notes ?? []).map(Self.escape)
         if event.problem == nil,
             let report = try? RunDirectory.readReport(in: result.directory),
@@ -146,14 +154,16 @@ public final class CampaignExecutor: RunExecutor {
         {
             result.report = report
         } else {
-            result.problem = Self.escape(event.problem ?? "the worker returned no valid report")
+            result.problem = Self.escape(
+                redactor.redact(event.problem ?? "the worker returned no valid report")
+            )
         }
         return result
     }
 
     /// Returns how other runs on the same worker may have disturbed a run.
     private static func findDisturbance(of result: RunResult) -> String? {
-        let output = Files.readTail(result.directory + "/output.log", limit: 16_384)
+        let output = Files.readTail(result.directory + ChildRun.logFile, limit: 16_384)
         let disturbance = RunDisturbance(
             report: result.report,
             output: String(decoding: output, as: UTF8.self)

@@ -5,6 +5,7 @@ import Experiments
 import JSON
 import OperatingSystem
 import Primitives
+import Redaction
 import RunReports
 import Topology
 import UserText
@@ -20,10 +21,14 @@ public final class ChildRun {
     private var exit: (status: Int64, signal: Int32)?
     private var process: ChildProcess?
     private var killAt: Nanoseconds?
+    private let output: ChildOutput
     private let startedAt: Nanoseconds
     private let timeout: Nanoseconds
 
+    static let logFile = "/output.log"
     private static let parentVariable = "ATOLL_SET_PID"
+    /// The variable with the names of `--vary`, which reach a run as options of `--set`.
+    static let variedVariable = "ATOLL_VARIED"
     /// The time that an interrupted run has to stop its programs and its cluster.
     private static let stopTimeout: Nanoseconds = .seconds(15)
 
@@ -35,35 +40,59 @@ public final class ChildRun {
         if parent != "\(getppid())" { OperatingSystem.exit(ExitCode.inconclusive) }
     }
 
+    /// The parameters that this process's set varies; empty if no set started it.
+    public static var variedNames: Set<String> {
+        let text = ClientEnvironment.current[self.variedVariable] ?? ""
+        return Set(text.split(separator: ",").map(String.init))
+    }
+
     init(_ request: RunRequest, options: RunSetOptions, on loop: EventLoop) throws(ClusterError) {
         self.request = request
         self.directory = options.runDirectory(forKey: request.key)
         self.timeout = request.timeout ?? options.timeout
         self.startedAt = loop.now
-        do throws(FileError) {
-            try Files.remove(self.directory)
-            try Files.createDirectory(self.directory)
-        } catch {
-            throw ClusterError(error)
-        }
+        self.output = try Self.prepare(self.directory, redactor: options.redactor)
         let extra = request.arguments + ["--output", self.directory, "--json"]
         var command = ChildProcess.Command(
             AtollBinary.ownPath,
             options.commandArguments(adding: extra),
             environment: ClientEnvironment.current
-                .settingVariables([Self.parentVariable: "\(getpid())"]).lines
+                .settingVariables([
+                    Self.parentVariable: "\(getpid())",
+                    Self.variedVariable: options.variedNames.joined(separator: ","),
+                ]).lines
         )
-        defer { for case let file? in [command.output, command.errors] { close(file) } }
+        command.errors = self.output.descriptor
+        defer { if let file = command.output { close(file) } }
         do throws(LoopError) {
             command.output = try Files.openLog("/dev/null")
-            command.errors = try Files.openLog(self.log)
-            self.process = try loop.spawn(command) { self.exit = ($0, $1) }
+            self.process = try loop.spawn(command) { status, signal in
+                self.output.finish()
+                self.exit = (status, signal)
+            }
+        } catch {
+            self.output.finish()
+            throw ClusterError(error)
+        }
+    }
+
+    /// Empties a run's folder, and opens its log.
+    private static func prepare(_ directory: String, redactor: Redactor) throws(ClusterError)
+        -> ChildOutput
+    {
+        do throws(FileError) {
+            try Files.remove(directory)
+            try Files.createPrivateDirectory(directory)
+            return try ChildOutput(log: directory + self.logFile, redactor: redactor)
         } catch {
             throw ClusterError(error)
         }
     }
 
-    private var log: String { self.directory + "/output.log" }
+    private var log: String { self.directory + Self.logFile }
+
+    /// Brings the log up to date.
+    func copyOutput() { self.output.copy() }
 
     var hasExited: Bool { self.exit != nil }
 

@@ -95,7 +95,10 @@ final class RunPool: RunExecutor {
     private func wait() {
         _ = self.loop.startTimer(afterNanoseconds: .milliseconds(100)) { self.loop.stop() }
         self.loop.run()
-        for run in self.running { run.enforceDeadlines(now: self.loop.now) }
+        for run in self.running {
+            run.copyOutput()
+            run.enforceDeadlines(now: self.loop.now)
+        }
         guard InterruptSignal.wasReceived else { return }
         InterruptSignal.reset()
         if self.isInterrupted {

@@ -28,7 +28,7 @@ public final class RandomSearch {
 
     private static let journalFile = "/search.json"
 
-    /// Begins or continues a search; `values` returns the values of a command-line option.
+    /// Begins or continues a search; `values` returns an option's values as files may show them.
     public init(
         _ settings: Settings,
         options: RunSetOptions,
@@ -165,6 +165,11 @@ public final class RandomSearch {
                 ["atoll", "run", TextEscaper.quoteForShell(Self.relativePath(path))] + flags
             report.search?["experiment"] = .string(Files.absolutePath(path))
             report.notes.append("Saved as an experiment: \(words.joined(separator: " "))")
+            if self.options.shownArguments + self.options.shownProgram != self.options.arguments
+                + self.options.program
+            {
+                report.notes.append("It lacks the withheld values: give their options again.")
+            }
         } catch {
             report.notes.append(
                 "The experiment was not saved (\(error.description)). Repeat the failure with: "

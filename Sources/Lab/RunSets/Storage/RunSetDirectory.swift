@@ -3,7 +3,19 @@ import Experiments
 import JSON
 import OperatingSystem
 import Primitives
+import Redaction
 import Topology
+
+/// The arguments that must be the same to continue a set.
+public struct RunSetIdentity {
+    let arguments: [String]
+    /// The arguments with a placeholder for each withheld value.
+    let shownArguments: [String]
+
+    public init(arguments: [String], shownArguments: [String]) {
+        (self.arguments, self.shownArguments) = (arguments, shownArguments)
+    }
+}
 
 /// The folder of a set, which one process locks from the first run to the last report.
 ///
@@ -14,9 +26,10 @@ import Topology
 /// ```
 final class RunSetDirectory {
     private struct State: Codable {
-        var arguments: [String]
-        /// A hash of the environment variables and the working directory.
-        var environment: String
+        var shownArguments: [String]
+        var arguments: SaltedDigest
+        /// The environment variables and the working directory.
+        var environment: SaltedDigest
         var inputs: InputFiles.Snapshot
         var outputs: [String]
     }
@@ -57,20 +70,21 @@ final class RunSetDirectory {
     static func open(
         name: String,
         output: String?,
-        arguments: [String],
+        identity: RunSetIdentity,
         files: FileChangeMonitor,
         log: (String) -> Void
     ) throws(ClusterError) -> RunSetDirectory {
         let state = State(
-            arguments: arguments,
-            environment: self.hashEnvironment(),
+            shownArguments: identity.shownArguments,
+            arguments: SaltedDigest(of: identity.arguments),
+            environment: SaltedDigest(of: self.environment),
             inputs: files.initial,
             outputs: files.outputs
         )
         let paths = output.map { [$0] } ?? RunDirectory.allRuns(named: name).reversed().map(\.path)
-        for path in paths where self.readState(in: path)?.arguments == arguments {
+        for path in paths where self.readState(in: path)?.shownArguments == state.shownArguments {
             guard let directory = RunSetDirectory(locking: path, state: state),
-                let old = self.readState(in: path)
+                let old = self.readState(in: path), old.arguments.matches(identity.arguments)
             else { continue }
             guard let reason = self.findDifference(from: old, to: state) else {
                 directory.isContinued = true
@@ -90,7 +104,7 @@ final class RunSetDirectory {
         guard self.isSet(path) || Files.entryNames(in: path).isEmpty else {
             throw ClusterError("\(path) has files that do not belong to a set", hint: hint)
         }
-        do { try Files.createDirectory(path) } catch { throw ClusterError(error) }
+        do { try Files.createPrivateDirectory(path) } catch { throw ClusterError(error) }
         guard let directory = RunSetDirectory(locking: path, state: state) else {
             throw ClusterError("\(path) is in use by another set, or is not a folder", hint: hint)
         }
@@ -109,15 +123,14 @@ final class RunSetDirectory {
         let outputs = Set(old.outputs + new.outputs)
         let changed = new.inputs.changedPaths(since: old.inputs).first { !outputs.contains($0) }
         if let changed { return "\(FileChangeMonitor.displayName(of: changed)) changed" }
-        return old.environment == new.environment ? nil : "the environment variables changed"
+        return old.environment.matches(self.environment) ? nil : "the environment variables changed"
     }
 
-    private static func hashEnvironment() -> String {
+    private static var environment: [String] {
         let lines = ClientEnvironment.current.lines.filter { line in
             !self.sessionVariables.contains { line.hasPrefix($0) }
         }
-        let text = (lines.sorted() + [Files.currentDirectory]).joined(separator: "\0")
-        return String(XXHash64.hash(Array(text.utf8)), radix: 16)
+        return lines.sorted() + [Files.currentDirectory]
     }
 
     private static func readState(in path: String) -> State? {
@@ -135,7 +148,7 @@ final class RunSetDirectory {
 
     private func writeState(_ json: JSONValue) throws(ClusterError) {
         do throws(FileError) {
-            try Files.write(json.serialized(), to: self.path + Self.stateFile)
+            try Files.writeForOwner(json.serialized(), to: self.path + Self.stateFile)
         } catch {
             throw ClusterError(error)
         }

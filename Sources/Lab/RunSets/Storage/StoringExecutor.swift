@@ -6,6 +6,7 @@ import RunReports
 /// Stores the results of another executor, and returns them instead of running a request again.
 final class StoringExecutor: RunExecutor {
     private struct Record: Codable {
+        /// The set's own state covers the values that these withhold.
         var arguments: [String]
         var notes: [String]
         var hadNeighbors: Bool
@@ -56,7 +57,7 @@ final class StoringExecutor: RunExecutor {
     private func load(_ request: RunRequest) -> RunResult? {
         let path = self.options.runDirectory(forKey: request.key)
         guard let record: Record = try? RunDirectory.readJSON(at: path + "/result.json").decoded(),
-            record.arguments == request.arguments,
+            record.arguments == request.shownArguments,
             let report = try? RunDirectory.readReport(in: path)
         else { return nil }
         var result = RunResult(key: request.key, directory: path, report: report)
@@ -67,7 +68,7 @@ final class StoringExecutor: RunExecutor {
     private func store(_ result: RunResult, of request: RunRequest) {
         guard let report = result.report, !report.isInterrupted else { return }
         let record = Record(
-            arguments: request.arguments,
+            arguments: request.shownArguments,
             notes: result.notes,
             hadNeighbors: result.hadNeighbors
         )
