@@ -222,14 +222,13 @@ public enum Files {
         if let slash = path.lastIndex(of: "/"), slash > path.startIndex {
             try self.createDirectory(String(path[..<slash]))
         }
-        if mkdir(path, 0o755) != 0 && errno != EEXIST {
+        // Many commands can be the first to create `.atoll`, which is private and never in git.
+        let isAtollsOwn = path.split(separator: "/").last == ".atoll"
+        if mkdir(path, isAtollsOwn ? 0o700 : 0o755) != 0 && errno != EEXIST {
             throw FileError("create directory", path)
         }
         try self.syncName(of: path)
-        // Many commands can be the first to create this folder, and it never belongs in git.
-        if path.split(separator: "/").last == ".atoll" {
-            try? self.write(Array("*\n".utf8), to: path + "/.gitignore")
-        }
+        if isAtollsOwn { try? self.write(Array("*\n".utf8), to: path + "/.gitignore") }
     }
 
     /// Deletes a file or a directory tree; a missing path is not an error.
