@@ -136,6 +136,8 @@ class Cluster:
     options = ()
     # Whether clients retry by default. On a healthy cluster, a single 500 must fail the test.
     expects_errors = False
+    # Whether Atoll treats the cluster as temporary, and so does not sync it.
+    is_temporary = False
 
     def __init__(self, topology="three-regions", text=None, binary=BINARY, options=()):
         self.binary, self.options = binary, options
@@ -143,6 +145,8 @@ class Cluster:
         self.offset = port_offset()
         self.environment = dict(os.environ, ATOLL_HOME=str(ROOT), NO_COLOR="1")
         self.environment.pop("ATOLL_DIR", None)
+        if self.is_temporary:
+            self.environment["ATOLL_SCRATCH"] = str(self.directory)
         if text is not None:
             topology = str(self.directory / "topology.yaml")
             pathlib.Path(topology).write_text(text)
@@ -552,10 +556,14 @@ def cluster_factory():
         cluster.close()
 
 
+class TemporaryCluster(Cluster):
+    is_temporary = True
+
+
 @pytest.fixture(scope="module")
 def three_regions():
     """One default cluster for the tests of a module, which use tables of their own."""
-    cluster = Cluster()
+    cluster = TemporaryCluster()
     yield cluster
     cluster.close()
 

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Redactor") struct RedactorTests {
     private struct Report: Codable, Equatable {
-        enum Verdict: String, Codable { case held }
+        enum Verdict: String, JSONEnum { case held }
 
         var verdict = Verdict.held
         var reason = "one write was lost"

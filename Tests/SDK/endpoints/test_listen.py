@@ -92,7 +92,7 @@ def test_only_what_clients_use_is_open(tmp_path: pathlib.Path):
         assert answers == {
             "gateway": 200, "region": 200, "here": 200, "node": "ConnectionRefusedError",
             "peers": "ConnectionRefusedError", "control": "ConnectionRefusedError",
-            "status": 404, "fault": 404, "status here": 200, "metrics": 200, "experiments": 403}
+            "status": 403, "fault": 404, "status here": 200, "metrics": 200, "experiments": 403}
         assert f"listening on {address}: any client that can reach these ports" in told
 
 
