@@ -87,6 +87,12 @@ final class ObservedProcess {
 
     var catchesTermination: Bool { self.system.catches(signal: SIGTERM) }
 
+    /// Whether the tracer has read both handlers; it reads that of SIGXCPU last.
+    var areHandlersRead: Bool { self.handlers[SIGXCPU] != nil }
+    var hasUnreadHandler: Bool {
+        self.isRunning && self.catchesTermination && !self.areHandlersRead
+    }
+
     /// Whether the process has code of its own for SIGTERM.
     ///
     /// Node, make and bash also catch SIGTERM just to clean up before they die from it. Such a

@@ -40,6 +40,8 @@ final class ProgramShutdown {
     private static let durationMax = 60.0
     /// The time that a wrapper gets to make a system call, or to start its next command.
     private static let reaction = 0.5
+    /// The longest wait for the tracer to read the handlers, which takes seconds on a busy machine.
+    private static let tracingMax = 5.0
     /// The number of runs of one command that make a loop.
     private static let loopRuns = 4
 
@@ -63,6 +65,10 @@ final class ProgramShutdown {
         if self.tree.topLevel.isEmpty, !self.tree.root.isRunning { return self.finish() }
         if !self.isClassified {
             guard now > self.begunAt + Self.reaction || self.wrappers.isEmpty else { return nil }
+            let awaitsTracer =
+                !self.isTracingDenied && self.wrappers.contains(where: \.hasUnreadHandler)
+            guard !awaitsTracer || now > self.begunAt + Self.tracingMax else { return nil }
+            self.deadline = max(self.deadline, now - Self.reaction + Self.grace)
             self.classifyWrappers()
         }
         let root = self.tree.root
@@ -281,7 +287,9 @@ final class ProgramShutdown {
                     + "unknown; remove a wrapper that forwards the signal, such as timeout, or "
                     + "use --wait"
             }
-            guard wrapper.wasSignalled, !wrapper.hasSignalledOrExecuted,
+            // An unread handler may only have cleaned up, and sent the signal to the wrapper itself.
+            let hasForwarded = wrapper.hasSignalledOrExecuted && wrapper.areHandlersRead
+            guard wrapper.wasSignalled, !hasForwarded,
                 !wrapper.children.contains(where: { $0.startedAt > self.begunAt }),
                 wrapper.children.contains(where: { $0.wasSignalled && !$0.isFork })
             else { continue }
