@@ -17,11 +17,11 @@ public enum NodeLimits {
     ///
     /// JSON can be sixty times the item size: `1e125` counts as two bytes.
     static let transactionTextBytes = 32 << 20
-    /// The bytes by which the JSON of a BatchGetItem response may exceed the size of its items.
+    /// The bytes by which the JSON of a BatchGetItem response may exceed its items in Base64.
     ///
-    /// Encoding takes time for each value, and each adds about eight bytes. The limit leaves room
-    /// for 16 MB of binaries in Base64.
-    static let batchExtraTextBytes = 8 << 20
+    /// Each value adds about six bytes and takes 0.1 µs to encode. The limit keeps one response
+    /// far below an election timeout, also on a busy machine.
+    static let batchExtraTextBytes = 2 << 20
     static let textBytesPerByteMax = 70
     /// The bytes that a partition reads at a time for a BatchGetItem.
     static let batchReadBytes = 1 << 20

@@ -371,8 +371,8 @@ import Testing
             Issue.record("the batch failed")
             return
         }
-        #expect(response.results[0].items.count == 5)
-        #expect(response.unprocessed.flatMap(\.keys) == Array(keys.suffix(11)))
+        #expect(response.results[0].items.count == 2)
+        #expect(response.unprocessed.flatMap(\.keys) == Array(keys.suffix(14)))
     }
 
     @Test("a transaction whose items are long as JSON is refused") func transactionText() throws {

@@ -124,11 +124,15 @@ struct BatchGetCoordinator {
             let unread = self.parts.filter { $0.table == index }
                 .flatMap { $0.positions.dropFirst($0.readCount) }
             for position in self.found[index].indices {
+                guard !text.isExhausted else {
+                    left.append(share.keys[position])
+                    continue
+                }
                 let found = self.found[index][position].map { Item(trusted: $0) }
                 let size = found?.size ?? 0
                 let shown = found.map { self.plans[index].projection?.apply(to: $0) ?? $0 }
                 guard !unread.contains(position), bytes + size <= NodeLimits.batchBytes,
-                    text.reserveSpace(for: shown, freeBytes: size)
+                    text.reserveSpace(for: shown, freeBytes: size + size / 3)
                 else {
                     left.append(share.keys[position])
                     continue

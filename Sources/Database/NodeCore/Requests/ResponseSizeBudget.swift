@@ -12,6 +12,8 @@ struct ResponseSizeBudget {
         self.bytesLeft = isLong ? textBytesMax : nil
     }
 
+    var isExhausted: Bool { self.bytesLeft.map { $0 <= 0 } ?? false }
+
     /// Charges an item's JSON beyond `freeBytes`, and returns whether it fits.
     ///
     /// The first item over the limit still does.
