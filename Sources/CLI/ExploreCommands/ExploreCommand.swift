@@ -78,17 +78,7 @@ public enum ExploreCommand {
         if Files.exists(acceptedPath) {
             try self.readDeclarations(in: acceptedPath, into: &options)
         }
-        let folder = command.optionValue("--output") ?? self.defaultFolder
-        do throws(FileError) {
-            if command.hasOption("--output") {
-                try Files.createDirectory(folder)
-            } else {
-                try Files.createPrivateDirectory(folder)
-            }
-        } catch {
-            let option = command.hasOption("--output") ? "." : ": --output FOLDER"
-            throw UsageError(error.description, hint: "Choose another folder" + option)
-        }
+        let folder = try self.createOutputFolder(for: command)
         var report = try MainLoop.run { [options] loop in
             await FaultExploration(
                 options,
@@ -129,6 +119,23 @@ public enum ExploreCommand {
         let text = report.renderText(console.style, page: page, options: options)
         self.printReport(report, text: text, tests: tests, command, console)
         return report.exitCode
+    }
+
+    /// Creates the folder of the findings; one that the user names keeps the usual mode.
+    private static func createOutputFolder(for command: ParsedCommand) throws(UsageError) -> String
+    {
+        let named = command.optionValue("--output")
+        do throws(FileError) {
+            if let named {
+                try Files.createDirectory(named)
+            } else {
+                try Files.createPrivateDirectory(self.defaultFolder)
+            }
+        } catch {
+            let option = named == nil ? ": --output FOLDER" : "."
+            throw UsageError(error.description, hint: "Choose another folder" + option)
+        }
+        return named ?? self.defaultFolder
     }
 
     /// Reads the lines `declare KIND:NAME` of the file of accepted findings.

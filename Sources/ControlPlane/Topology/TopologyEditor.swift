@@ -25,8 +25,8 @@ public struct TopologyEditor {
 
     /// Adapts a cluster's copy of a shipped topology, which an earlier release may have written.
     ///
-    /// A new release's text is no edit by the user, so added and removed regions persist. The copy's
-    /// `durability` is dropped, because no shipped file sets it and the user did not choose it.
+    /// A new release's text is no edit by the user, so added and removed regions persist. The
+    /// copy's `durability` is dropped: no shipped file sets it, and the user did not choose it.
     public static func rebase(_ copy: [UInt8], onto shipped: [UInt8]) -> [UInt8] {
         guard self.origin(of: copy) != nil, var editor = Self(copy) else {
             let newline = UInt8(ascii: "\n")

@@ -165,7 +165,7 @@ public struct ExperimentRunner {
         let progress = self.progress
         let series = MultiSeedSimulation(run: try SimulatedRun(self.plan)) { progress.log($0) }
         let reports = try series.runSeeds(seeds) { self.makeRunMetadata(seed: $0) }
-            .map { self.plan.redact($0, in: directory).report }
+            .map { self.plan.redact($0, inFolder: directory.path).report }
         let worst = RunReport.indexOfWorst(in: reports)
         let seed = seeds.lowerBound + UInt64(worst)
         try? SavedScenario(scenario: series.run.makeScenario(seed: seed)).write(

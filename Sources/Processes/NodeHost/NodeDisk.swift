@@ -122,7 +122,7 @@ final class NodeDisk {
         if let files = self.files { try? self.watermark?.sealIfIdle(files) }
     }
 
-    /// Starts to sync the committed turns, so that an idle cluster needs no repair after a power cut.
+    /// Starts to sync the committed turns, so that an idle cluster survives a power cut.
     func syncInBackground() { self.files?.syncInBackground(then: self.turns) }
 
     /// Keeps the cluster from starting at an earlier instant after a power cut.

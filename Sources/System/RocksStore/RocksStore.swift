@@ -297,8 +297,8 @@ public final class RocksStore: ItemStore {
     /// Frees the cache's stale blocks, and starts a background compaction once range deletions
     /// cover half of the data on disk; the host calls this every ten seconds.
     ///
-    /// RocksDB would otherwise reclaim that space only after many more reads and writes. `stores` is
-    /// the number of stores that share the file system and may compact at once.
+    /// RocksDB would otherwise reclaim that space only after many more reads and writes. `stores`
+    /// is the number of stores that share the file system and may compact at once.
     ///
     /// - Returns: whether a compaction started.
     @discardableResult

@@ -62,7 +62,7 @@ public struct AllOrdersRun: Sendable {
                 return .failure(error)
             }
         }.get()
-        return (self.plan.redact(report, in: directory).report, directory)
+        return (self.plan.redact(report, inFolder: directory.path).report, directory)
     }
 
     @MainLoop private func run(in directory: RunDirectory, on loop: EventLoop)

@@ -85,7 +85,7 @@ extension ExperimentPlan {
     }
 
     /// Returns a report as files may show it, and the redactor for the other files of its run.
-    func redact(_ report: RunReport, in directory: RunDirectory? = nil)
+    func redact(_ report: RunReport, inFolder path: String? = nil)
         -> (report: RunReport, applied: Redactor)
     {
         // Baselines and views identify parts of a report by these texts.
@@ -93,7 +93,7 @@ extension ExperimentPlan {
         terms += report.steps.map(\.kind) + report.figures.map(\.name)
         terms += report.expectations.map(\.text) + self.services.map(\.name)
         terms += Array(self.disclosure.shownSettings.values) + self.disclosure.defaults.values
-        terms += Array(self.parameters.keys) + [directory?.path ?? ""]
+        terms += Array(self.parameters.keys) + [path ?? ""]
         return self.redactor.sparing(terms).redact(report: report, sentences: Self.sentenceMembers)
     }
 

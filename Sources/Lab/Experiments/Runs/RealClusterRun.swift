@@ -91,7 +91,7 @@ struct RealClusterRun {
                     on: loop
                 )
                 let redacted = await BackgroundThreadRunner.run(on: loop) {
-                    record.plan.redact(record.makeReport(identity), in: directory)
+                    record.plan.redact(record.makeReport(identity), inFolder: directory.path)
                 }
                 var report = redacted.report
                 report.warnOfBusyMachine(hasMetSaturation: machine.hasMetSaturation)
