@@ -149,11 +149,11 @@ db.create_table(
     KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
     AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}],
 )
-keys = [{"pk": {"S": str(number)}} for number in range(8)]
+keys = [{"pk": {"S": str(number)}} for number in range(41)]
 for key in keys:
-    db.put_item(TableName="large", Item={**key, "v": {"S": chr(1) * 400_000}})
+    db.put_item(TableName="large", Item={**key, "v": {"B": bytes(400_000)}})
 response = db.batch_get_item(RequestItems={"large": {"Keys": keys, "ConsistentRead": True}})
-assert len(response["Responses"]["large"]) == 8
+assert len(response["Responses"]["large"]) == 41
 """
 
 
