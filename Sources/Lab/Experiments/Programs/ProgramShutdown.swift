@@ -287,7 +287,7 @@ final class ProgramShutdown {
                     + "unknown; remove a wrapper that forwards the signal, such as timeout, or "
                     + "use --wait"
             }
-            // An unread handler may only have cleaned up, and sent the signal to the wrapper itself.
+            // An unread handler may only have cleaned up and raised the signal again.
             let hasForwarded = wrapper.hasSignalledOrExecuted && wrapper.areHandlersRead
             guard wrapper.wasSignalled, !hasForwarded,
                 !wrapper.children.contains(where: { $0.startedAt > self.begunAt }),
