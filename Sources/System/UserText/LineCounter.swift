@@ -18,7 +18,7 @@ public struct LineCounter: Sendable {
         }
     }
 
-    /// Advances over a whole piece, and visits only the bytes of its last line one by one.
+    /// Advances over whole characters. Libraries scan them, because this module is not specialized.
     mutating func advance(overAll text: [UInt8]) {
         text.withUnsafeBytes { text in
             guard let base = text.baseAddress else { return }
@@ -27,11 +27,8 @@ public struct LineCounter: Sendable {
                 start = base.distance(to: UnsafeRawPointer(lineFeed)) + 1
                 self.advance(over: 0x0A)
             }
-            var characters = 0
-            for index in start..<text.count {
-                characters &+= UTF8.isContinuation(text[index]) ? 0 : 1
-            }
-            self.column += characters
+            let lastLine = UnsafeRawBufferPointer(rebasing: text[start...])
+            self.column += String(decoding: lastLine, as: UTF8.self).unicodeScalars.count
         }
     }
 }
