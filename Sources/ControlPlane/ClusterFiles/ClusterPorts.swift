@@ -1,5 +1,4 @@
 public import CommandKit
-import EventLoop
 import OperatingSystem
 import Primitives
 public import Topology
@@ -75,9 +74,10 @@ public struct ClusterPorts: Equatable, Sendable {
 
     /// Returns the next offset at which all ports are free; nil if there is none.
     public static func findFreeOffset(_ topology: Topology, from first: Int) -> Int? {
-        stride(from: first, through: 40_000, by: 500).first { offset in
+        let taken = PortTable.listeningPorts()
+        return stride(from: first, through: 40_000, by: 500).first { offset in
             guard let ports = ClusterPorts(topology, offset: offset) else { return false }
-            return ports.allPorts(for: topology).allSatisfy { !hasListener(port: $0.port) }
+            return ports.allPorts(for: topology).allSatisfy { !taken.contains($0.port) }
                 && (ports.dns == 0 || !PortTable.hasUDPSocket(port: ports.dns))
         }
     }

@@ -21,6 +21,11 @@ public enum PortTable {
     /// Whether any user's process listens on a TCP port.
     public static func hasListener(port: UInt16) -> Bool { !self.listeners(port: port).isEmpty }
 
+    /// Returns the TCP ports on which any user's process listens. Each call takes milliseconds.
+    public static func listeningPorts() -> Set<UInt16> {
+        Set(self.rows(of: "tcp", while: \.isListening).map(\.port))
+    }
+
     /// Returns a process that listens on a TCP port, if this user may inspect it.
     public static func listeningProcess(port: UInt16) -> SystemProcess? {
         let targets = self.listeners(port: port).map { "socket:[\($0.inode)]" }
