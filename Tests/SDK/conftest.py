@@ -14,12 +14,14 @@ import tempfile
 import time
 import urllib.request
 import uuid
-import warnings
 
 import boto3
 import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
+from sweeps import SEED
+
+pytest_plugins = ["timing"]
 
 # The models that botocore loads are millions of objects, which each collection would walk.
 gc.set_threshold(50_000)
@@ -32,6 +34,28 @@ collect_ignore = ["adapters", "corpus"]
 # The commands that inject faults, or that restart nodes or move their data.
 DISRUPTIVE = {"fault", "node", "cluster", "snapshot"}
 RETRIES_UNDER_FAULTS = 8
+MARKS = {
+    "quick": "also runs in the quick tier",
+    "release": "runs in the release tier, and not in CI",
+    "ci": "runs in CI although its file is marked for the release tier",
+    "computes": "needs neither ports nor prompt scheduling, so CI runs it in the background",
+    "dynamic": "needs the dynamically linked binary, as LD_PRELOAD does",
+}
+# These folders have the longest files, which would run alone if they started last.
+FIRST_FOLDERS = ("run_sets", "applications", "experiments", "durability")
+
+
+def pytest_configure(config):
+    for name, meaning in MARKS.items():
+        config.addinivalue_line("markers", f"{name}: {meaning}")
+
+
+def pytest_report_header():
+    return f"ATOLL_TEST_SEED={SEED}"
+
+
+def pytest_collection_modifyitems(items):
+    items.sort(key=lambda item: item.path.parent.name not in FIRST_FOLDERS)
 
 
 def wait_until(condition, seconds=30, what="the condition"):
@@ -51,20 +75,6 @@ def wait_until(condition, seconds=30, what="the condition"):
 
 def select_pause(seconds):
     select.select([], [], [], seconds)
-
-
-def run_on_schedule(command, **options):
-    """Runs a command, up to three times if a busy machine makes its experiment's faults late."""
-    for attempt in (1, 2, 3):
-        done = subprocess.run(command, **options)
-        if attempt == 3 or "missed its schedule" not in done.stdout:
-            return done
-        report_retry(f"attempt {attempt} of an experiment missed its schedule")
-
-
-def report_retry(reason):
-    """Lists a retry, with its test, in the warnings at the end of pytest's output."""
-    warnings.warn(f"retrying: {reason}", stacklevel=3)
 
 
 def unique(name):

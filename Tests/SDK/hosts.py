@@ -5,13 +5,13 @@ program, this file is a long cable: `hosts.py TAP TAP SECONDS`.
 """
 import collections
 import fcntl
-import glob
 import os
 import select
 import struct
 import subprocess
 import sys
 import time
+from preloading import fake_time
 
 
 def run(*command, **options):
@@ -50,10 +50,7 @@ class Host(Namespace):
         self.address = address
         self.environment = {}
         if wrong_by:
-            self.environment = {
-                "LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0],
-                "FAKETIME": f"{wrong_by:+}s", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-            }
+            self.environment = {**fake_time(f"{wrong_by:+}s"), "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
     def cut(self, other=None):
         """From now on what passes between it and another host, or all, vanishes: nothing is refused."""

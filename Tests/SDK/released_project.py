@@ -7,7 +7,7 @@ import shutil
 import signal
 import subprocess
 
-from conftest import end_with_parent, report_retry, wait_until
+from conftest import end_with_parent, wait_until
 
 SOURCES = pathlib.Path(__file__).with_name("released") / "project"
 # Each simulation has its exit status and its command.
@@ -31,12 +31,8 @@ def copy_sources(project):
 
 
 def run(project, line, status):
-    """Returns a command's JSON. Repeats the command if a busy machine made its faults late."""
-    for _ in range(3):
-        done = project.atoll(*shlex.split(line), "--json")
-        if done.returncode == status or "missed its schedule" not in done.stdout:
-            break
-        report_retry(f"{line} missed its schedule")
+    """Returns a command's JSON."""
+    done = project.atoll(*shlex.split(line), "--json")
     assert done.returncode == status, f"{line}\n{done.stderr}{done.stdout[:2000]}"
     return json.loads(done.stdout)
 

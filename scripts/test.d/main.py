@@ -1,8 +1,7 @@
-"""The test tiers. scripts/test has the usage."""
+"""The test tiers. scripts/test has the usage, and Tests/README.md says what belongs where."""
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import fcntl
 import os
@@ -10,24 +9,50 @@ import shlex
 import signal
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import partial
+from pathlib import Path
 
-import groups
-import progress
-import recent
-from groups import Group, UsageError
 from steps import ROOT, StepFailed, Steps, clock
 from swift import SwiftTests
 
-# Most SDK tests wait for timeouts or replication, so there are more workers than cores.
-WORKERS = 4
+# Most SDK tests wait for timeouts or replication, and need a fifth of a core on average. This
+# many leave a core's worth of time to the steps in the background.
+WORKERS = 8
+# Browsers, emulators and compilers need about half a core each.
+FEW_WORKERS = 4
 # More than two unoptimized clusters on two cores make requests time out.
 UNOPTIMIZED_WORKERS = 2
 
+IN_CI = "(ci or not release)"
+PACKAGE = ROOT / ".build" / "tested-package"
+
+RELEASE_PREPARATIONS = [
+    "scripts/prepare test",
+    "scripts/prepare-load-tools",
+    *(f"scripts/prepare.d/{runtime}" for runtime in ("go", "java", "node", "ruby")),
+    "scripts/release --arch aarch64",
+]
+RELEASE_COMMANDS = [
+    "scripts/check-meters check 1 20000",
+    "scripts/check-meters check 1 1000 --routed",
+    "scripts/check-meters check 1 1000 --all-faults",
+    "scripts/check-meters check 1 5000 --answers",
+    "scripts/pictures --output .build/pictures",
+    "scripts/test sanitizers",
+    # A debug build gives the recursive parsers their largest stack frames.
+    "scripts/test one PartiQL",
+    "scripts/test one Expressions",
+    "env ATOLL_QUICK=1 scripts/test",
+    "swift build",
+    "swift run atoll version",
+    "swift test",
+    "scripts/container/test",
+]
+
 LEFT_OUT_OF_QUICK = """\
 The quick tier covers the core of the database, and one cluster, experiment and demo.
-'scripts/test ci' adds the other features. 'scripts/test groups' lists the slow groups."""
+'scripts/test ci' tests the other features too."""
 
 
 class Tiers:
@@ -35,114 +60,109 @@ class Tiers:
         self.is_optimized = is_optimized
         self.steps = Steps()
         self.swift = SwiftTests(self.steps, is_optimized)
-        self.group_report = ""
-        self.groups_without_result = 0
+        self.binary = Path()
 
     def build(self) -> None:
         command = ["scripts/build"] + ([] if self.is_optimized else ["--quick"])
         self.steps.run("build atoll", command, is_shown=True)
+        # SwiftPM replaces the folder's symbolic link after each later build.
+        built = self.swift.folder.resolve() / "atoll"
+        self.binary = Path(os.environ.get("ATOLL_BINARY") or built)
 
-    def install(self, what: str) -> None:
+    def command(self, line: str) -> None:
         # scripts/prepare uses sudo only on a terminal.
-        name = f"install the packages for '{what}'"
-        self.steps.run(name, ["scripts/prepare", what], is_shown=True)
+        self.steps.run(line, shlex.split(line), is_shown=True)
+
+    def prepare_sdk_tests(self) -> None:
+        self.build()
+        self.steps.together(
+            lambda: self.command("scripts/prepare ci"),
+            lambda: self.steps.run(
+                "build MeterCheck",
+                ["scripts/swiftpm", "optimized", "build", "--product", "MeterCheck"],
+            ),
+        )
+        self.command("scripts/prepare.d/lambda")
 
     def pytest(
         self,
         name: str,
-        arguments: Sequence[str],
+        arguments: Sequence[str | Path],
+        workers: int = WORKERS,
+        *,
+        binary: Path | None = None,
         environment: str = ".venv",
+        is_background: bool = False,
     ) -> None:
-        workers = WORKERS if self.is_optimized else UNOPTIMIZED_WORKERS
-        search_path = [str(ROOT / "Tests" / "Tiers"), os.environ.get("PYTHONPATH", "")]
-        # SwiftPM replaces the folder's symbolic link after it builds the Swift tests.
-        binary = self.swift.folder.resolve() / "atoll"
         variables = {
-            "PYTHONPATH": os.pathsep.join(filter(None, search_path)),
-            "ATOLL_BINARY": os.environ.get("ATOLL_BINARY") or str(binary),
+            "ATOLL_BINARY": str(binary or self.binary),
+            "ATOLL_METER_CHECK": str(self.swift.folder.resolve() / "MeterCheck"),
         }
         if not self.is_optimized:
             variables["ATOLL_QUICK"] = "1"
-        command = [f"{environment}/bin/python", "-m", "pytest", "Tests/SDK", "-p", "sdk_tiers"]
-        command += ["-ra", f"--numprocesses={workers}", "--dist=loadfile", "--no-loadscope-reorder"]
-        self.steps.run(name, [*command, *arguments], variables, is_shown=True)
+        command = [f"{environment}/bin/python", "-m", "pytest", "-ra", "--strict-markers"]
+        command += [f"--numprocesses={workers}", "--dist=loadfile", "--no-loadscope-reorder"]
+        self.steps.run(
+            name,
+            [*command, *arguments],
+            variables,
+            is_shown=not is_background,
+            is_background=is_background,
+        )
 
     def quick(self) -> None:
         self.build()
         self.steps.together(self.quick_sdk_tests, self.swift.run_quick)
 
     def quick_sdk_tests(self) -> None:
-        # An environment of its own shows when a quick test needs a package of another tier.
-        self.install("quick")
-        self.pytest("quick SDK tests", ["--tier=quick"], environment=".venv-quick")
+        # An environment of its own shows when a quick test needs a package of another tier. Files
+        # without a quick test may import such packages, so they are not collected.
+        self.command("scripts/prepare quick")
+        files = sorted((ROOT / "Tests" / "SDK").glob("*/test_*.py"))
+        marked = [file for file in files if "mark.quick" in file.read_text()]
+        workers = len(marked) if self.is_optimized else UNOPTIMIZED_WORKERS
+        self.pytest("quick SDK tests", ["-m", "quick", *marked], workers, environment=".venv-quick")
 
-    def rest(self, arguments: Sequence[str] = ()) -> None:
-        """Runs what the CI tier adds to the quick tier."""
-
-        def sdk_tests() -> None:
-            self.install("ci")
-            try:
-                self.pytest("SDK tests", ["--tier=rest", *arguments])
-            finally:
-                # These tests run experiments in real time, which the busier tests would disturb.
-                options = ["--tier=always", "--dist=load", "--maxschedchunk=1"]
-                self.pytest("core SDK tests", options)
-
-        self.build()
-        slow_targets = [target for group in groups.read() for target in group.swift]
+    def ci(self) -> None:
+        """Overlaps the tests that wait with those that compute, which run in the background."""
+        self.prepare_sdk_tests()
         self.steps.together(
-            sdk_tests,
-            lambda: self.swift.run_rest(slow_targets),
-            lambda: self.steps.run("lint", ["nice", "scripts/lint"]),
+            lambda: self.steps.in_turn(self.dynamic_sdk_tests, self.packaged_sdk_tests),
+            lambda: self.steps.in_turn(self.lint, self.computing_sdk_tests),
+            self.swift.run_all,
         )
 
-    def group(self, group: Group) -> None:
-        print(f"\nThe slow group {group.name}: {group.about}", flush=True)
-        for number, line in enumerate(group.prepare, 1):
-            self.steps.run(f"{group.name}: preparation {number}", shlex.split(line))
-        if group.sdk or group.swift:
-            self.build()
-        self.steps.together(
-            lambda: self.group_sdk_tests(group) if group.sdk else None,
-            lambda: self.swift.run_targets(group.swift) if group.swift else None,
+    def packaged_sdk_tests(self) -> None:
+        """Tests the static binary that users install, which also starts three times as fast."""
+        command = ["scripts/release", "--tree", str(PACKAGE)]
+        self.steps.run("link the package", command, {"ATOLL_BINARY": str(self.binary)})
+        selection = ["Tests/SDK", "-m", f"{IN_CI} and not dynamic and not computes"]
+        self.pytest("SDK tests", selection, binary=PACKAGE / "atoll" / "bin" / "atoll")
+
+    def dynamic_sdk_tests(self) -> None:
+        selection = ["Tests/SDK", "-m", f"{IN_CI} and dynamic"]
+        self.pytest("SDK tests of the dynamic binary", selection, FEW_WORKERS)
+
+    def computing_sdk_tests(self) -> None:
+        selection = ["Tests/SDK", "-m", f"{IN_CI} and computes and not dynamic"]
+        self.pytest("SDK tests that compute", selection, 0, is_background=True)
+
+    def lint(self) -> None:
+        self.steps.run("lint", ["scripts/lint"], is_background=True)
+
+    def release(self) -> None:
+        """Runs every step, even after a failure, because a whole run takes hours."""
+        self.prepare_sdk_tests()
+        selection = ["Tests/SDK", "-m", f"not {IN_CI}"]
+        self.steps.in_turn(
+            *(partial(self.command, line) for line in RELEASE_PREPARATIONS),
+            partial(self.pytest, "SDK tests", selection, FEW_WORKERS),
+            *(partial(self.command, line) for line in RELEASE_COMMANDS),
         )
-        for line in group.run:
-            self.steps.run(f"{group.name}: {line}", shlex.split(line), is_shown=True)
 
-    def group_sdk_tests(self, group: Group) -> None:
-        self.install("ci")
-        arguments = [f"--slow-group={group.name}", *group.pytest]
-        self.pytest(f"{group.name}: SDK tests", arguments)
-
-    def groups(self, selected: Sequence[Group]) -> None:
-        for group in selected:
-            # The groups are independent, and the table of steps shows a failure.
-            with contextlib.suppress(StepFailed):
-                self.group(group)
-
-    def recent(self, selected: Sequence[Group], seconds: float) -> None:
-        result = recent.run(selected, seconds, self.steps, self.group)
-        self.group_report, self.groups_without_result = result
-
-    def full(self, words: Sequence[str]) -> None:
-        arguments = [word for word in words if word not in ("--continue", "--skip-quick")]
-        if "--continue" not in words:
-            progress.reset()
-        print("After an interruption, add --continue to skip the parts that passed.", flush=True)
-        if "--skip-quick" not in words:
-            progress.run_unless_passed("quick", self.quick)
-        progress.run_unless_passed("ci", partial(self.rest, arguments), arguments)
-        for group in groups.read():
-            if not group.is_in_ci_tier:
-                with contextlib.suppress(StepFailed):
-                    progress.run_unless_passed(group.name, partial(self.group, group))
-
-    def verdict(self) -> str:
-        if self.steps.has_failed:
-            return "FAILED"
-        if count := self.groups_without_result:
-            return f"left {count} of its groups without a result, and found no failure"
-        return "passed"
+    def sdk(self, arguments: Sequence[str]) -> None:
+        self.prepare_sdk_tests()
+        self.pytest("SDK tests", ["Tests/SDK", *arguments], FEW_WORKERS)
 
 
 def wait_for_other_runs() -> None:
@@ -159,65 +179,12 @@ def wait_for_other_runs() -> None:
     os.environ["ATOLL_TESTS_LOCKED"] = str(ROOT)
 
 
-def plan_recent(words: list[str]) -> list[Callable[[Tiers], object]]:
-    parser = argparse.ArgumentParser(prog="scripts/test recent")
-    parser.add_argument("base", nargs="?", help="use the changes since this commit")
-    parser.add_argument("--minutes", type=float, default=20, help="the time budget (default: 20)")
-    parser.add_argument("--dry-run", action="store_true", help="print the plan and run nothing")
-    options = parser.parse_args(words)
-    selected, seconds = recent.select(options.base), options.minutes * 60
-    if options.dry_run:
-        print(recent.preview(selected, seconds))
-        return []
-    return [lambda tiers: tiers.recent(selected, seconds)]
-
-
-def plan(command: str, words: list[str]) -> list[Callable[[Tiers], object]]:
-    """Returns what a command line runs, in order."""
-    quick: list[Callable[[Tiers], object]] = [Tiers.quick]
-    if command == "ci" and words[:1] == ["--skip-quick"]:
-        quick, words = [], words[1:]
-    if command == "quick" and not words:
-        return quick
-    if command == "quick" and words == ["--sdk-only"]:
-        return [Tiers.build, Tiers.quick_sdk_tests]
-    if command == "ci" and not words:
-        return [*quick, Tiers.rest]
-    if command in ("full", "all"):
-        return [lambda tiers: tiers.full(words)]
-    if command == "recent":
-        return plan_recent(words)
-    if command == "build" and not words:
-        return [Tiers.build, lambda tiers: tiers.install("ci"), lambda tiers: tiers.swift.build()]
-    if command == "sdk":
-        return [
-            Tiers.build,
-            lambda tiers: tiers.install("ci"),
-            lambda tiers: tiers.pytest("SDK tests", words),
-        ]
-    if command == "group" and len(words) == 2 and words[0] == "--of":
-        selected = [groups.of_commit(words[1])]
-    elif command == "group" and words:
-        selected = groups.named(words)
-    elif command == "changed" and len(words) == 1:
-        selected = groups.changed_since(words[0])
-        names = ", ".join(group.name for group in selected) or "none"
-        print(f"Slow groups that the changes since {words[0]} touch: {names}")
-    else:
-        raise UsageError(f"cannot understand '{shlex.join([command, *words])}'; try --help")
-    return [lambda tiers: tiers.groups(selected)]
-
-
 def main(command: str = "quick", *words: str) -> int:
-    if command == "groups":
-        for group in groups.read():
-            note = "always in CI" if group.is_in_ci_tier else "" if group.ci else "not in CI"
-            notes = "; ".join(filter(None, [f"estimated {group.minutes:g} min", note]))
-            print(f"{group.name:18} {group.about} ({notes})")
-        return 0
-    tasks = plan(command, list(words))
-    if not tasks:
-        return 0
+    tasks = {"quick": Tiers.quick, "ci": Tiers.ci, "release": Tiers.release}
+    if command != "sdk" and (words or command not in tasks):
+        line = shlex.join([command, *words])
+        print(f"scripts/test: cannot understand '{line}'; try --help", file=sys.stderr)
+        return 2
     wait_for_other_runs()
     # Without bytecode, each of hundreds of Python processes compiles its modules again.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
@@ -225,12 +192,14 @@ def main(command: str = "quick", *words: str) -> int:
     has_build = (ROOT / ".build" / "release" / "atoll").exists()
     tiers = Tiers(is_optimized=command != "quick" or (has_build and not is_forced))
     with contextlib.suppress(StepFailed):
-        for task in tasks:
-            task(tiers)
+        if command == "sdk":
+            tiers.sdk(words)
+        else:
+            tasks[command](tiers)
     steps = tiers.steps
+    verdict = "FAILED" if steps.has_failed else "passed"
     total = clock(time.monotonic() - steps.began)
-    parts = [tiers.swift.slowest(), steps.table(), tiers.group_report]
-    parts.append(f"'{command}' {tiers.verdict()} in {total}.")
+    parts = [tiers.swift.slowest(), steps.table(), f"'{command}' {verdict} in {total}."]
     if command == "quick" and not steps.has_failed:
         parts.append(LEFT_OUT_OF_QUICK)
     print("\n" + "\n\n".join(filter(None, parts)))
@@ -241,8 +210,5 @@ if __name__ == "__main__":
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     try:
         sys.exit(main(*sys.argv[1:]))
-    except UsageError as error:
-        print(f"scripts/test: {error}", file=sys.stderr)
-        sys.exit(2)
     except KeyboardInterrupt:
         sys.exit(130)

@@ -2,38 +2,28 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
+import signal
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from enum import Enum
 from pathlib import Path
-
-import time_limit
 
 ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / ".build" / "test-logs"
 LOG_LINES_SHOWN = 120
+# Linux shares the processors among sessions first, and each cluster has one. So a command yields
+# to the clusters only through the niceness of its session, which a kernel may lack. A niceness of
+# 10 still leaves it a tenth of a share, so that its own timeouts do not expire.
+IN_BACKGROUND = ["sh", "-c", 'echo 10 2>/dev/null >/proc/self/autogroup; exec nice "$@"', "sh"]
 
 
 class StepFailed(Exception):
     """A command failed, so the steps that depend on it cannot run."""
-
-
-class StepUnfinished(StepFailed):
-    """A command was stopped at the deadline, before any of its tests had failed."""
-
-
-class Result(Enum):
-    """The values are the suffixes in the table of steps."""
-
-    PASSED = ""
-    FAILED = ": FAILED"
-    UNFINISHED = ": UNFINISHED"
 
 
 @dataclass(frozen=True)
@@ -44,7 +34,7 @@ class Step:
     seconds: float
     # Includes the descendants that the command waited for.
     cpu_seconds: float
-    result: Result
+    has_passed: bool
 
 
 def clock(seconds: float) -> str:
@@ -63,12 +53,11 @@ class Steps:
         self.began = time.monotonic()
         self.finished: list[Step] = []
         self.is_interrupted = False
-        # The value of time.monotonic() at which running commands are stopped.
-        self.deadline: float | None = None
+        self.background: set[int] = set()
 
     @property
     def has_failed(self) -> bool:
-        return any(step.result is Result.FAILED for step in self.finished)
+        return not all(step.has_passed for step in self.finished)
 
     def run(
         self,
@@ -77,41 +66,50 @@ class Steps:
         variables: Mapping[str, str] | None = None,
         *,
         is_shown: bool = False,
-    ) -> str:
-        """Runs a command. Returns its output, or prints it as it arrives if `is_shown` is set."""
+        is_background: bool = False,
+    ) -> None:
+        """Runs a command. Its output goes to a log, or to the terminal if `is_shown` is set."""
         if self.is_interrupted:
             raise StepFailed(name)
         LOGS.mkdir(parents=True, exist_ok=True)
         log = LOGS / (re.sub(r"\W+", "-", name) + ".log")
         start = time.monotonic()
         print(f"[{clock(start - self.began)}] {name}", flush=True)
-        if self.deadline is not None:
-            limit = [time_limit.__file__, str(self.deadline - start), str(log)]
-            command = [sys.executable, *limit, *command]
-            variables = {**(variables or {}), "ATOLL_TEST_FAILURE_LOG": str(log)}
+        priority = IN_BACKGROUND if is_background else []
         with log.open("w") as file:
             # The kernel stops the command if this process is killed.
             process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "TERM", *command],
+                ["setpriv", "--pdeathsig", "TERM", *priority, *command],
                 cwd=ROOT,
                 env={**os.environ, **(variables or {})},
                 stdout=None if is_shown else file,
                 stderr=None if is_shown else file,
+                start_new_session=is_background,
             )
+        if is_background:
+            self.background.add(process.pid)
         _, status, usage = os.wait4(process.pid, 0)
+        self.background.discard(process.pid)
         process.returncode = os.waitstatus_to_exitcode(status)
         seconds, cpu_seconds = time.monotonic() - start, usage.ru_utime + usage.ru_stime
-        result = Result.PASSED if status == 0 else Result.FAILED
-        if self.deadline is not None and process.returncode == time_limit.UNFINISHED:
-            result = Result.UNFINISHED
-        self.finished.append(Step(name, start - self.began, seconds, cpu_seconds, result))
-        if result is Result.UNFINISHED:
-            raise StepUnfinished(name)
-        if result is Result.FAILED:
-            if (not is_shown or log.stat().st_size) and not self.is_interrupted:
+        self.finished.append(Step(name, start - self.began, seconds, cpu_seconds, status == 0))
+        if status != 0:
+            if not is_shown and not self.is_interrupted:
                 print(f"\nFAILED: {name}\n{failure_text(log)}", flush=True)
             raise StepFailed(name)
-        return log.read_text(errors="replace")
+        if is_background and (lines := log.read_text(errors="replace").splitlines()):
+            print(f"\n{name}: {lines[-1]}", flush=True)
+
+    def in_turn(self, *tasks: Callable[[], object]) -> None:
+        """Runs tasks one after the other. All of them run, even if one fails."""
+        failures = []
+        for task in tasks:
+            try:
+                task()
+            except StepFailed as failure:
+                failures.append(failure)
+        if failures:
+            raise failures[0]
 
     def together(self, *tasks: Callable[[], object]) -> None:
         """Runs tasks at the same time. All of them finish, even if one fails."""
@@ -121,16 +119,22 @@ class Steps:
                 for future in futures:
                     future.exception()
             except KeyboardInterrupt:
-                self.is_interrupted = True
+                self.interrupt()
                 raise
-        # A failure takes precedence over an unfinished task.
-        futures.sort(key=lambda future: isinstance(future.exception(), StepUnfinished))
         for future in futures:
             future.result()
+
+    def interrupt(self) -> None:
+        """Passes Ctrl-C on to the commands in the background, which have no terminal."""
+        self.is_interrupted = True
+        for group in list(self.background):
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(group, signal.SIGINT)
 
     def table(self) -> str:
         rows = [f"{'start':>6} {'time':>6} {'CPU':>6}  step"]
         for step in sorted(self.finished, key=lambda step: step.start):
             times = (f"{clock(value):>6}" for value in (step.start, step.seconds, step.cpu_seconds))
-            rows.append(f"{' '.join(times)}  {step.name}{step.result.value}")
+            result = "" if step.has_passed else ": FAILED"
+            rows.append(f"{' '.join(times)}  {step.name}{result}")
         return "\n".join(rows)

@@ -2,33 +2,24 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from ctypes.util import find_library
-from pathlib import Path
 from xml.etree import ElementTree
 
 from steps import LOGS, ROOT, Steps
 
-
-def read_patterns(name: str) -> list[str]:
-    lines = (ROOT / "Tests" / "Tiers" / name).read_text().splitlines()
-    return [line for line in lines if line and not line.startswith("#")]
-
-
-def targets_of(patterns: Sequence[str]) -> list[str]:
-    return [pattern.split("\\")[0] for pattern in patterns]
+QUICK_MARK = "// Tier: quick\n"
+# These take half of the time, so a second process runs them.
+SIMULATED = r"^(SimulationTests|NodeCoreTests)\."
 
 
-def any_of(patterns: Sequence[str]) -> str:
-    return f"^({'|'.join(patterns)})"
-
-
-QUICK_TESTS = read_patterns("swift-quick.txt")
-ALWAYS_TESTS = read_patterns("swift-always.txt")
-ALL_TARGETS = [
-    folder.name for pattern in ("*Tests", "*/*Tests") for folder in (ROOT / "Tests").glob(pattern)
-]
+def quick_files() -> list[tuple[str, str]]:
+    """Returns the target and the name of each file that starts with the mark."""
+    files = sorted((ROOT / "Tests").glob("*/*Tests/*.swift"))
+    marked = [file for file in files if file.read_text().startswith(QUICK_MARK)]
+    return [(file.parent.name, file.name) for file in marked]
 
 
 class SwiftTests:
@@ -38,45 +29,35 @@ class SwiftTests:
         self.variant = "optimized" if is_optimized else "quick"
         self.folder = ROOT / (".build" if is_optimized else ".build/quick") / "release"
 
-    def build(self, targets: Sequence[str] = ALL_TARGETS) -> None:
-        """Builds the tests. It does not link `atoll` again, which other tests may be running."""
-        variables = {"ATOLL_TEST_TARGETS": " ".join(targets)}
-        command = ["scripts/swiftpm", self.variant, "build", "--product", "atollPackageTests"]
-        self.steps.run("build the Swift tests", ["nice", *command], variables)
-
     def run_quick(self) -> None:
-        self.build(targets_of(QUICK_TESTS))
-        self.run_serially("quick Swift tests", ["--filter", any_of(QUICK_TESTS)])
+        files = quick_files()
+        self.build({"ATOLL_TEST_TARGETS": " ".join(sorted({target for target, _ in files}))})
+        # A test's identifier starts with its target, and ends with its file and position.
+        patterns = [rf"^{target}\..*/{re.escape(name)}:" for target, name in files]
+        self.run("quick Swift tests", ["--filter", "|".join(patterns)])
 
-    def run_rest(self, slow_targets: Sequence[str]) -> None:
-        left_out = set(slow_targets) - set(targets_of(ALWAYS_TESTS))
-        self.build([target for target in ALL_TARGETS if target not in left_out])
-        # SigV4Tests reads AWS's examples, which come with the SDK tests' packages.
-        self.steps.run("wait for the packages", ["scripts/prepare", "ci"])
-        skipped = [*QUICK_TESTS, *(rf"{target}\." for target in slow_targets)]
+    def run_all(self) -> None:
+        self.build({})
         self.steps.together(
-            lambda: self.run_serially("Swift tests", ["--skip", any_of(skipped)]),
-            lambda: self.run_serially("core Swift tests", ["--filter", any_of(ALWAYS_TESTS)]),
+            lambda: self.run("simulated Swift tests", ["--filter", SIMULATED]),
+            lambda: self.run("other Swift tests", ["--skip", SIMULATED]),
         )
 
-    def run_targets(self, targets: Sequence[str]) -> None:
-        """Runs whole targets on all cores."""
-        self.build(targets)
-        self.run(" ".join(targets[:2]) + (" and others" if targets[2:] else ""), [])
+    def build(self, variables: Mapping[str, str]) -> None:
+        """Builds the tests. It does not link `atoll` again, which other tests may be running."""
+        command = ["scripts/swiftpm", self.variant, "build", "--product", "atollPackageTests"]
+        self.steps.run("build the Swift tests", command, variables, is_background=True)
 
-    def run(self, name: str, options: Sequence[str | Path]) -> None:
-        program = self.folder / "atollPackageTests.xctest"
-        # Swift Testing exits with an error if the options select no test.
-        command = ["nice", str(program), "--testing-library", "swift-testing", *options]
-        # The simulations allocate a lot, which is faster with mimalloc and huge pages.
-        allocator = {"LD_PRELOAD": find_library("mimalloc") or "", "MIMALLOC_LARGE_OS_PAGES": "1"}
-        output = self.steps.run(name, command, allocator)
-        print(f"\n{name}:\n{output.splitlines()[-1]}", flush=True)
-
-    def run_serially(self, name: str, selection: Sequence[str]) -> None:
+    def run(self, name: str, selection: Sequence[str]) -> None:
         """Runs one test at a time, so that the time of a suite does not include other suites."""
         report = LOGS / f"{name.replace(' ', '-')}.xml"
-        self.run(name, [*selection, "--no-parallel", "--xunit-output", report])
+        program = self.folder / "atollPackageTests.xctest"
+        # Swift Testing exits with an error if the options select no test.
+        command = [str(program), "--testing-library", "swift-testing", *selection]
+        command += ["--no-parallel", "--xunit-output", str(report)]
+        # The simulations allocate a lot, which is faster with mimalloc and huge pages.
+        allocator = {"LD_PRELOAD": find_library("mimalloc") or "", "MIMALLOC_LARGE_OS_PAGES": "1"}
+        self.steps.run(name, command, allocator, is_background=True)
         for case in ElementTree.parse(report).iter("testcase"):
             self.milliseconds[case.attrib["classname"]] += round(float(case.attrib["time"]) * 1e3)
 

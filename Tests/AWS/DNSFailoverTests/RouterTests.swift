@@ -1,3 +1,5 @@
+// Tier: quick
+
 import DNSFailover
 import Primitives
 import Testing

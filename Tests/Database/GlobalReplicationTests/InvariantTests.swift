@@ -1,3 +1,5 @@
+// Tier: quick
+
 import GlobalReplication
 import Primitives
 import Testing

@@ -1,3 +1,5 @@
+// Tier: quick
+
 import DataModel
 import Expressions
 import GlobalReplication

@@ -1,3 +1,5 @@
+// Tier: quick
+
 import Placement
 import Primitives
 import Testing

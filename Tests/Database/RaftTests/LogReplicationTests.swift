@@ -1,3 +1,5 @@
+// Tier: quick
+
 import Primitives
 import Raft
 import Testing

@@ -1,3 +1,5 @@
+// Tier: quick
+
 import Raft
 import Testing
 

@@ -1,3 +1,5 @@
+// Tier: quick
+
 import EventLoop
 import NodeCore
 import NodeHost

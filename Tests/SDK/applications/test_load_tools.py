@@ -9,6 +9,8 @@ from applications.test_customers import ERRORS, ROUTER
 from applications.test_journeys import shop
 from applications.test_services import rehearse
 
+pytestmark = pytest.mark.release
+
 TOOLS = shlex.quote(str(ROOT / ".venv-load-tools/bin"))
 LOCUST = """
 import uuid

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import chromium
-from conftest import BINARY, run_on_schedule
+from conftest import BINARY
 from experiments.test_run import environment as isolated_environment
 
 browser = chromium.browser
@@ -25,7 +25,7 @@ def test_the_exported_writes_repair_the_shop(tmp_path):
     }
 
     def shell(*lines):
-        return run_on_schedule(
+        return subprocess.run(
             ["bash", "-ec", "\n".join(lines)],
             cwd=tmp_path,
             env=environment,

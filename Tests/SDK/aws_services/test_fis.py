@@ -12,7 +12,7 @@ import sys
 import pytest
 from botocore.exceptions import ClientError, ReadTimeoutError
 from conftest import (
-    BINARY, Cluster, end_with_parent, error_of, regions_text, run_on_schedule, unique, wait_until)
+    BINARY, Cluster, end_with_parent, error_of, regions_text, unique, wait_until)
 from experiments.test_run import environment
 
 TEMPLATES = pathlib.Path(__file__).parent / "fis"
@@ -308,7 +308,7 @@ def test_a_cluster_that_stops_and_a_region_that_leaves_end_experiments(cluster_f
 # atoll run
 
 def run(place, *arguments):
-    done = run_on_schedule([BINARY, "run", "--json", *map(str, arguments)], cwd=place,
+    done = subprocess.run([BINARY, "run", "--json", *map(str, arguments)], cwd=place,
                            env=environment(place), capture_output=True, text=True, timeout=200)
     print(done.stderr[-4000:])
     return done.returncode, json.loads(done.stdout or "null"), done.stderr

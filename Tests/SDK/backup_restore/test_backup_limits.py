@@ -10,6 +10,7 @@ import subprocess
 
 import pytest
 from conftest import BINARY, Cluster, error_of, regions_text, unique, wait_until
+from preloading import preloading
 
 from backup_restore.test_backups import ended, filled, job_of, keep, report, window
 
@@ -28,7 +29,7 @@ def preload(tmp_path, monkeypatch):
     """Returns a function that enables one effect of system_calls.c in new processes."""
     library, source = tmp_path / "calls.so", pathlib.Path(__file__).with_name("system_calls.c")
     subprocess.check_call(["clang", "-shared", "-fPIC", "-o", library, source])
-    monkeypatch.setenv("LD_PRELOAD", str(library))
+    monkeypatch.setenv("LD_PRELOAD", preloading(library)["LD_PRELOAD"])
     return lambda name, value=1: monkeypatch.setenv(name, str(value))
 
 
@@ -172,6 +173,7 @@ def test_pruning_keeps_what_a_job_reads(cluster):
     assert run_job(cluster, table, prune | {"neededFrom": kept["latest"]})["earliest"] > needed
 
 
+@pytest.mark.dynamic
 def test_an_export_syncs_its_files_and_folders(cluster, tmp_path, preload, capfd):
     table, buckets = filled(cluster, 3), tmp_path / "buckets"
     keep(cluster, table)
@@ -251,6 +253,7 @@ def test_a_backup_of_a_removed_region_can_be_deleted(cluster_factory):
     assert report(cluster, table)["backups"] == [] and not os.path.exists(backup["folder"])
 
 
+@pytest.mark.dynamic
 def test_a_snapshot_warns_of_a_long_pause_and_of_omitted_databases(cluster_factory, preload):
     preload("SLOW_STOP")
     cluster = cluster_factory(text=regions_text(US))
@@ -261,6 +264,7 @@ def test_a_snapshot_warns_of_a_long_pause_and_of_omitted_databases(cluster_facto
         assert "warning: the snapshot paused all nodes for" in text
 
 
+@pytest.mark.dynamic
 def test_a_clock_that_was_set_back_rejects_backups_and_restores(cluster_factory, preload, tmp_path):
     fast = tmp_path / "fast"
     fast.touch()

@@ -6,6 +6,8 @@ import pytest
 
 from conftest import ROOT
 
+pytestmark = pytest.mark.release
+
 SOURCES = ROOT / "Tests" / "SDK" / "clients" / "go"
 TESTS = [
     "TestCloudWatch",

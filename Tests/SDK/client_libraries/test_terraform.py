@@ -9,6 +9,8 @@ import subprocess
 import pytest
 from conftest import ROOT, end_with_parent, regions_text
 
+pytestmark = pytest.mark.release
+
 TOOLS = ROOT / ".venv-terraform"
 REGIONS = ("us-east-1", "eu-west-1", "ap-northeast-1")
 PROVIDER = "registry.terraform.io/hashicorp/aws"

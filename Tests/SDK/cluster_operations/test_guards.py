@@ -15,8 +15,8 @@ import pytest
 from closed import ClosedCluster, policy
 from conftest import BINARY, Cluster, is_running, port_offset, regions_text, typed, wait_until
 from durability.test_power_cuts import EU, US, cut_journal, kill_everything, pretend_reboot, write
-from fake_time import fake_time
 from local_testing.test_local import ITEM, Local
+from preloading import fake_time
 
 from cluster_operations.test_host_limits import LoopbackHosts
 
@@ -225,6 +225,7 @@ class SkewedHosts(LoopbackHosts):
             return super().start_agent(region)
 
 
+@pytest.mark.dynamic
 def test_hosts_with_distant_clocks_get_a_warning():
     hosts = f"{{{US}: 127.0.0.1, {EU}: localhost}}"
     cluster = SkewedHosts(text=regions_text(US, EU, hosts=hosts, time="x100000"))

@@ -17,6 +17,8 @@ from attached import ASKED_TRIP, EAST, REAL_TRIP, WEST, WEST_CLOCK, Attached
 from conftest import BINARY, ROOT, error_of, is_running, process_state, wait_until
 from manual.test_pages import is_alike, sessions, shape
 
+pytestmark = pytest.mark.dynamic
+
 A, B, C, FAR = f"{EAST}-a", f"{EAST}-b", f"{EAST}-c", f"{WEST}-a"
 SECOND = 10**9
 

@@ -69,6 +69,7 @@ def small(cluster_factory):
     return cluster_factory(text=regions_text(US, EU, network="{latency: 5ms}"))
 
 
+@pytest.mark.quick
 def test_locate_covers_every_region_and_every_part_of_a_split_collection(small):
     assert "There are no tables" in small.atoll("ring").stdout
     small.create_table("shop", sort=True, regions=[EU])

@@ -162,7 +162,8 @@ def test_an_invalid_pace_is_rejected(tmp_path, pace):
     assert process.returncode == 2 and f"--pace {pace} is not a whole percentage" in printed
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", [
+    pytest.param(name, marks=pytest.mark.quick if name == "lost-update" else ()) for name in NAMES])
 def test_it_prints_what_the_fixture_says(tmp_path, name):
     """At a pace that nobody could read."""
     process = start(name, tmp_path, "--auto", "--pace", "0", text=True, stdin=subprocess.DEVNULL,

@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 from conftest import ROOT
+from sweeps import sweep
 
 from command_line import order_model
 from command_line.test_demo import GUIDED, Terminal, leaves_nothing, start
@@ -63,9 +64,10 @@ def as_in_the_model(outcome):
     return tuple(results), tuple(final)
 
 
-@pytest.mark.parametrize("first", range(0, 500, 50))
+@pytest.mark.computes
+@pytest.mark.parametrize("first", sweep(range(0, 500, 25), in_ci=1))
 def test_generated_programs_have_the_outcomes_of_the_model(tmp_path, first):
-    for seed in range(first, first + 50):
+    for seed in range(first, first + 25):
         program = order_model.generate(seed)
         print("seed", seed, program)
         (tmp_path / "my.yaml").write_text(json.dumps(order_model.demo_file(program)))

@@ -13,6 +13,8 @@ from manual.test_pages import Clone
 from command_line.test_demo import FIXTURES, NAMES
 from command_line.test_demo_files import FILES, KINDS, demo
 
+pytestmark = pytest.mark.release
+
 PASS = r"(?m)^PASS"
 # For each demo, the start of a command and what that command must show.
 PROMISES = {

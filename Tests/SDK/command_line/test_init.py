@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from applications.test_function_host import FOLDER
-from conftest import BINARY, run_on_schedule
+from conftest import BINARY
 from experiments.test_run import TABLE, environment, figure
 
 ITEMS = """
@@ -43,7 +43,7 @@ Resources:
 
 
 def atoll(place, *arguments):
-    done = run_on_schedule(
+    done = subprocess.run(
         [BINARY, *arguments], cwd=place, env=environment(place), capture_output=True, text=True
     )
     print(done.stdout[-3000:], done.stderr[-3000:])

@@ -18,9 +18,12 @@ from released_format_17 import RELEASES
 
 from compatibility.test_released_data import Released, assert_has_format_17_features
 
-pytestmark = pytest.mark.skipif(
-    platform.machine() != "x86_64", reason="other packages link the system's RocksDB"
-)
+pytestmark = [
+    pytest.mark.release,
+    pytest.mark.skipif(
+        platform.machine() != "x86_64", reason="other packages link the system's RocksDB"
+    ),
+]
 NODE = f"{US}-a"
 PACKAGED_VERSION = "9.9.3"
 Items = dict[str, dict[str, str]]

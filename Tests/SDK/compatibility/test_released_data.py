@@ -10,7 +10,7 @@ import zlib
 
 import pytest
 from conftest import BINARY, Cluster, wait_until
-from fake_time import fake_time
+from preloading import fake_time
 from released_archives import unpack
 from released_clusters import order_key, put_order
 from released_contents import (
@@ -223,6 +223,7 @@ def test_be2ffc7d_tables_and_backup(released):
     assert scan(cluster, US, "restored") == scan(cluster, US, "orders")
 
 
+@pytest.mark.dynamic
 def test_be2ffc7d_stream(released):
     cluster = released("be2ffc7d")
     # Stream records expire after 24 hours, so the cluster runs an hour after they were written.

@@ -4,6 +4,8 @@ import pytest
 from chromium import Page, browser  # noqa: F401
 from command_line.test_demo_files import US, demo, write
 
+pytestmark = pytest.mark.release
+
 FITS = "document.documentElement.scrollWidth <= innerWidth"
 
 
@@ -91,6 +93,7 @@ def test_a_joining_node_is_drawn_on_the_ring(open_handout):
     page.shows("a2 left")
 
 
+@pytest.mark.ci
 def test_the_text_of_a_file_stays_text(open_handout, tmp_path):
     text = "</script><img src=x>\x1b[31m ATOLL_INSERT"
     steps = [{"say": text}, {"in": US, "sql": f"INSERT INTO data VALUE {{'id': '{text}'}}"}]

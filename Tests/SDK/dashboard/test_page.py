@@ -11,6 +11,8 @@ from chromium import Page, browser  # noqa: F401
 from conftest import ROOT, Cluster, regions_text, unique, wait_until
 from playwright._impl._driver import compute_driver_executable
 
+pytestmark = pytest.mark.release
+
 US, EU = "us-east-1", "eu-west-1"
 LINE = f"{US} ⇄ {EU}"
 
@@ -34,6 +36,7 @@ def address(cluster):
     return f"http://127.0.0.1:{cluster.state['controlPort']}/"
 
 
+@pytest.mark.ci
 def test_the_first_ten_seconds(cluster, page):
     """On an empty cluster: cut, write on both sides, heal, and see who lost."""
     fields = [page.tab.get_by_label(f"Value in {region}") for region in (US, EU)]
@@ -247,6 +250,7 @@ def test_another_page_changes_nothing(cluster, browser):
     assert cluster.json("faults")["faults"] == []
 
 
+@pytest.mark.ci
 def test_its_modules():
     """What the page is made of, without a browser; Playwright brings a node."""
     node = compute_driver_executable()[0]

@@ -12,6 +12,8 @@ from playwright.sync_api import expect, sync_playwright
 
 from dashboard.test_page import EU, US, Page, address
 
+pytestmark = pytest.mark.release
+
 HOSTILE = "<img src=x onerror=alert(1)>'\"*,\\ $(x) &#"
 DIGITS = "12345678901234567890123456789012345678"
 TIMEOUT_MS = 30_000
@@ -203,6 +205,7 @@ def test_partiql(cluster, page):
     expect(control(view, "Results").locator("td")).to_have_text(["sql", "<img src=x>"])
 
 
+@pytest.mark.ci
 def test_create_edit_and_delete_without_loss(cluster, page):
     view, dialog = visit(cluster, page, "tables", table="notes"), page.tab.get_by_role("dialog")
     text = control(dialog, "Item")
@@ -253,6 +256,7 @@ def test_create_edit_and_delete_without_loss(cluster, page):
     assert stored(cluster, HOSTILE) is None
 
 
+@pytest.mark.ci
 def test_a_concurrent_change_is_not_overwritten(cluster, page):
     cluster.put("notes", US, "shared", mine="old", theirs="old")
     view, dialog = visit_item(cluster, page, "shared"), page.tab.get_by_role("dialog")
@@ -414,6 +418,7 @@ def test_a_region_pauses_and_delivers(cluster, page, offer, kind, destination):
     assert pending() == []
 
 
+@pytest.mark.ci
 def test_a_region_that_is_down_is_unknown(cluster, page):
     cluster.put("notes", US, "alone", price=1)
     cluster.fault("kill", EU)

@@ -14,6 +14,8 @@ from playwright.sync_api import Error, expect
 from dashboard.test_page import EU, US, Page, address, browser  # noqa: F401
 from dashboard.test_page_steps import TIMEOUT_MS, appears, leftovers
 
+pytestmark = pytest.mark.release
+
 DEMOS = {
     "A hot partition": r"^[1-9]\d? of 30 votes were throttled.* \d+ votes in all",
     "A bad deployment": f"{EU} has 0 rings.* It has 3 rings.* all 4 rings",

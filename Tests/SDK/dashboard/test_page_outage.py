@@ -17,6 +17,8 @@ from report_page import ReportPage
 from dashboard import test_page_data
 from dashboard.test_page_data import check_narrow, control, visit
 
+pytestmark = pytest.mark.release
+
 shared_page, bare_page = test_page_data.shared_page, test_page_data.bare_page
 US, EU = "us-east-1", "eu-west-1"
 CONFLICTS = f"""
@@ -49,6 +51,7 @@ def colors(elements: Locator, name: str) -> set[str]:
     return {color_name(css) for css in elements.evaluate_all(script, name)}
 
 
+@pytest.mark.ci
 def test_stranded_writes_are_shown_as_last_known(cluster: Cluster, bare_page: Page) -> None:
     cluster.fault("pause-replication", US, EU)
     for number in range(7):
@@ -136,6 +139,7 @@ def test_no_node_has_a_color_of_health(cluster: Cluster, bare_page: Page) -> Non
         assert colors(bare_page.tab.locator("samp"), "color") == {"other"}
 
 
+@pytest.mark.ci
 def test_a_report_that_passes_shows_its_losses(
     cluster: Cluster, bare_page: Page, tmp_path: Path
 ) -> None:

@@ -11,6 +11,8 @@ from playwright.sync_api import expect
 from dashboard import test_page_data
 from dashboard.test_page_data import HOSTILE, check_narrow, control, press, visit
 
+pytestmark = pytest.mark.release
+
 shared_page, bare_page = test_page_data.shared_page, test_page_data.bare_page
 US = "us-east-1"
 
@@ -25,6 +27,7 @@ def cluster():
         cluster.close()
 
 
+@pytest.mark.ci
 def test_a_key_is_followed_to_its_leader_and_to_the_next_one(cluster, bare_page):
     view = visit(cluster, bare_page, "ring", table="shop")
     control(view, "Key").fill(HOSTILE)

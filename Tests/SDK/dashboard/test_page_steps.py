@@ -11,6 +11,8 @@ from playwright.sync_api import expect
 
 from dashboard.test_page import EU, US, Page, address, browser  # noqa: F401
 
+pytestmark = pytest.mark.release
+
 TABLE = "shop"
 TIMEOUT_MS = 90_000
 expect.set_options(timeout=TIMEOUT_MS)
@@ -212,6 +214,7 @@ def test_each_demo_runs_and_cleans_up(cluster, page):
     assert not page.complaints
 
 
+@pytest.mark.ci
 def test_a_demo_reports_what_really_happened(cluster, page):
     """Without the demo's pause the read is not stale, and the page must not claim that it is."""
     page.button("Start: A stale read").click()

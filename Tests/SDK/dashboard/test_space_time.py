@@ -7,6 +7,7 @@ import pytest
 from chromium import Page, browser  # noqa: F401
 from command_line.order_model import REGIONS, SQL
 from command_line.test_demo_files import demo
+from sweeps import sweep
 
 # Returns what covers a text, and the arrows that cross a cut. It samples each arrow's real path.
 COLLISIONS = """() => {
@@ -75,7 +76,7 @@ def open_handout(browser, folder, name):  # noqa: F811
     return Page(browser, (folder / "lesson.html").as_uri())
 
 
-@pytest.mark.parametrize("seed", range(16))
+@pytest.mark.parametrize("seed", sweep(range(16), in_ci=1))
 def test_nothing_covers_a_label_or_crosses_a_cut(browser, tmp_path, seed):  # noqa: F811
     program = generate(seed)
     (tmp_path / "my.yaml").write_text(json.dumps(program))

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from conftest import ROOT, regions_text
+from preloading import preloading
 from user_project import Project
 
 from durability.test_power_cuts import EU, US, write
@@ -21,10 +22,11 @@ def syncs_every_turn(watermark):
     return not any(watermark.read_bytes()[BOOT_ID])
 
 
+@pytest.mark.dynamic
 def test_slow_syncs_cause_no_election_and_no_error(cluster_factory, tmp_path, monkeypatch):
     library, source = tmp_path / "slow.so", pathlib.Path(__file__).with_name("slow_syncs.c")
     subprocess.check_call(["clang", "-shared", "-fPIC", "-o", library, source])
-    monkeypatch.setenv("LD_PRELOAD", str(library))
+    monkeypatch.setenv("LD_PRELOAD", preloading(library)["LD_PRELOAD"])
     cluster = cluster_factory()
     cluster.create_table("orders", US, regions=[EU, AP])
     assert syncs_every_turn(cluster.data(f"{US}-a") / "watermark")

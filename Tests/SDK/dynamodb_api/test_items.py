@@ -8,6 +8,8 @@ from botocore.exceptions import ClientError
 
 from conftest import error_of
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture(scope="module")
 def table(three_regions):

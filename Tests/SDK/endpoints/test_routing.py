@@ -91,6 +91,7 @@ def test_dig_reads_the_answers(cluster):
     assert "NXDOMAIN" in absent and "ns.atoll.test. hostmaster.atoll.test." in absent
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("faults", [
     [("region-down", US, "--shape", "refuse")],
     [("endpoint", US, "--shape", "errors", "--share", "100%")],

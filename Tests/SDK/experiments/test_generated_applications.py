@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from conftest import ROOT
+from sweeps import sweep
 
 from experiments.test_run import figure, run
 
@@ -44,7 +45,7 @@ def bounds(report, name):
     return min(values, default=0), math.inf if is_open else max(values)
 
 
-@pytest.mark.parametrize("seed", range(1, 35))
+@pytest.mark.parametrize("seed", sweep(range(1, 35), in_ci=4))
 def test_the_report_agrees_with_the_ledger(tmp_path, seed):
     plan = json.loads(subprocess.check_output([METER_CHECK, "plan", str(seed)]))
     (tmp_path / "tables.json").write_text(json.dumps(template(plan["isGlobal"])))

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from chromium import browser  # noqa: F401
-from conftest import BINARY, ROOT, is_running, run_on_schedule, wait_until
+from conftest import BINARY, ROOT, is_running, wait_until
 from report_page import report_page
 
 # Those on auto scaling have no seeds, and are in test_scaling.py; those that move clients to another
@@ -62,7 +62,7 @@ def environment(place):
 def run(place, text, *arguments, command="run"):
     """Runs an experiment's text; its exit status and its report."""
     (place / "experiment.yaml").write_text(text)
-    done = run_on_schedule(
+    done = subprocess.run(
         [BINARY, command, "experiment.yaml", "--json", *arguments], cwd=place,
         env=environment(place), capture_output=True, text=True, timeout=200)
     print(done.stdout[-3000:], done.stderr[-3000:])
@@ -79,6 +79,7 @@ def figure(report, name, scope=None):
                 if (f["name"], f["scope"]) == (name, scope))
 
 
+@pytest.mark.computes
 @pytest.mark.parametrize("path", EXPERIMENTS, ids=lambda path: path.stem)
 def test_those_that_come_with_atoll_hold_in_virtual_time(place, path):
     done = subprocess.run(
@@ -192,6 +193,7 @@ def test_an_alarm_is_raised_by_what_arrives_late_and_undecided_without_data(plac
     assert status == 2 and "did you mean 'watchful'" in error and "only ReplicationLatency" in error
 
 
+@pytest.mark.quick
 def test_a_program_of_ones_own(place):
     """A region falls silent; the program goes elsewhere, and overwrites its last counts."""
     status, report = run(place, """
@@ -374,7 +376,7 @@ def test_both_hosts_agree(place):
         steps: [{at: 1s, fault: partition us-east-1 rest --for 5s}]
         expect: [unavailable < 2s, lost > 50, converged < 10s]
         """)
-    done = run_on_schedule(
+    done = subprocess.run(
         [BINARY, "run", "experiment.yaml", "--both"], cwd=place, env=environment(place),
         capture_output=True, text=True, timeout=100)
     assert done.returncode == 0 and "runs agree" in done.stdout, done.stdout + done.stderr

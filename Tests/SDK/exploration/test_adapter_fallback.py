@@ -17,6 +17,8 @@ from exploration import test_adapter_java as java
 from exploration import test_adapter_node as node
 from exploration import test_adapter_ruby as ruby
 
+pytestmark = pytest.mark.release
+
 EXPLORE = [BINARY, "explore", "--json", "--timeout", "2m", "--effect", "lost-response"]
 # Java's adapter is compiled before the command starts, so it needs another start.
 DAMAGE = """set -e

@@ -14,6 +14,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
+pytestmark = pytest.mark.release
+
 ADAPTER = ROOT / "Sources" / "Lab" / "Explore" / "Adapters" / "go"
 CORPUS = ROOT / "Tests" / "SDK" / "adapters" / "go"
 BUGS = {

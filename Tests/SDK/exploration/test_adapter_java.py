@@ -12,6 +12,8 @@ import threading
 import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
+pytestmark = pytest.mark.release
+
 ADAPTER = ROOT / "Sources" / "Lab" / "Explore" / "Adapters" / "java"
 CORPUS = ROOT / "Tests" / "SDK" / "adapters" / "java"
 AWS_JARS = ROOT / ".build" / "adapters" / "java"

@@ -10,6 +10,8 @@ import threading
 import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
+pytestmark = pytest.mark.release
+
 CORPUS = ROOT / "Tests" / "SDK" / "adapters" / "node"
 TOOLS = ROOT / ".build" / "adapters" / "node"
 START = ROOT / "Sources" / "Lab" / "Explore" / "Adapters" / "node" / "start.sh"

@@ -10,6 +10,8 @@ import threading
 import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
+pytestmark = pytest.mark.release
+
 ADAPTER = ROOT / "Sources" / "Lab" / "Explore" / "Adapters" / "ruby"
 CORPUS = ROOT / "Tests" / "SDK" / "adapters" / "ruby"
 EDGE_CASES = CORPUS / "edge_cases"

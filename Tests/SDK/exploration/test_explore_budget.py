@@ -3,11 +3,14 @@
 import json
 import re
 
+import pytest
 from conftest import BINARY
 
 from exploration import test_explore
 from exploration.test_explore import PYTEST, Project
 from exploration.test_explore_verdicts import BLOCKING, SHOP, write_tests
+
+pytestmark = pytest.mark.release
 
 project = test_explore.project
 EFFECT = ["--effect", "lost-response"]

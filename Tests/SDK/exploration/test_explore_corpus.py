@@ -12,6 +12,8 @@ import sys
 import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
+pytestmark = pytest.mark.release
+
 CORPUS = ROOT / "Tests" / "SDK" / "corpus"
 LOSS, WRONG, READ_BACK = "data-loss", "wrong-result", "read-back"
 # Both effects show the same bugs, and a finding names only one of them.
@@ -152,6 +154,7 @@ def assert_clean(result):
     assert (status, report["findings"]) == (0, [])
 
 
+@pytest.mark.ci
 def test_a_sample(explore):
     bug = explore("--effect lost-response", *pytest_of("bug or fixed", "view_counter"))
     assert_found(bug, "view_counter", SINGLE_REGION["view_counter"])
@@ -161,6 +164,7 @@ def test_a_sample(explore):
     assert (bug[1]["tests"], bug[1]["trials"]) == (2, 2)
 
 
+@pytest.mark.ci
 def test_every_case_is_listed():
     folders = {path.parent.name for path in CORPUS.glob("*/*") if path.stem in ("bug", "harmless")}
     # test_explore_races.py takes every folder with one of these prefixes.

@@ -30,6 +30,7 @@ def places(findings):
     return {(one["file"], one["line"]) for one in findings}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("case", cases("race", "crash"))
 def test_the_corpus_bug_is_found_at_its_line(explore, case):
     _, report = explore(ONE_REGION, *pytest_of("bug", *cases("race", "crash")))
@@ -40,6 +41,7 @@ def test_the_corpus_bug_is_found_at_its_line(explore, case):
     }
 
 
+@pytest.mark.release
 def test_the_corpus_twins_have_no_finding(explore):
     folders = cases("race", "crash", "threads", "calm")
     result = explore(ONE_REGION, *pytest_of("fixed or harmless", *folders))
@@ -47,6 +49,7 @@ def test_the_corpus_twins_have_no_finding(explore):
     assert result[1]["tests"] >= len(folders)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("case", cases("threads"))
 def test_the_corpus_threads_fail_in_some_order(explore, case):
     _, report = explore("--effect interleaving", *pytest_of("bug", *cases("threads")))
@@ -55,6 +58,7 @@ def test_the_corpus_threads_fail_in_some_order(explore, case):
     assert {step["caller"] for step in findings[0]["interleaving"]["steps"]} == {0, 1}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("case", cases("regions"))
 def test_the_corpus_condition_holds_in_one_region_and_on_strong_tables(explore, case):
     command = pytest_of("bug", *cases("regions"))
@@ -66,6 +70,7 @@ def test_the_corpus_condition_holds_in_one_region_and_on_strong_tables(explore, 
     assert_clean(explore("--effect race --consistency strong", *command))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("case", "effect"), [("plain_counter", "race"), ("plain_transfer", "crash")]
 )
@@ -101,6 +106,7 @@ def test_a_race_is_shown_side_by_side_with_the_readiness_of_its_write(project):
     assert f"<td>ok</td>{fails}<td>n/a</td>{fails}{fails}" in page
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("case", ["race_other_test", "crash_done_marker"])
 def test_a_finding_is_replayed_kept_as_a_test_and_accepted(project, case):
     copy_case(project, case)
@@ -137,6 +143,7 @@ def explore_varied(project, options, selection, status):
     return project.explore(*options.split(), "--timeout", "2m", "--", *command, status=status)
 
 
+@pytest.mark.release
 def test_a_rival_with_other_data_shows_what_a_copy_cannot(project):
     report = explore_varied(project, ONE_REGION, "changes_its_item", status=1)
     losing = ["merge", "merge_prefixed", "merge_json", "merge_or_give_up", "keep_best", "claim"]
@@ -163,6 +170,7 @@ def offered_declarations(report):
     )
 
 
+@pytest.mark.release
 def test_a_race_is_a_loss_on_evidence_and_otherwise_a_gap(project):
     report = explore_rivals(project, ONE_REGION, "", status=1)
     found = {one["function"]: one["class"] for one in report["findings"]}
@@ -173,6 +181,7 @@ def test_a_race_is_a_loss_on_evidence_and_otherwise_a_gap(project):
     explore_rivals(project, options, "login or finish or leave or redeem", status=0)
 
 
+@pytest.mark.release
 def test_a_version_that_a_retry_raises_twice_may_be_a_counter(project):
     report = explore_rivals(project, "--effect lost-response", "count_login", status=2)
     assert offered_declarations(report) == ["ignored:logins"]
@@ -182,6 +191,7 @@ def test_a_version_that_a_retry_raises_twice_may_be_a_counter(project):
     assert [one["function"] for one in report["findings"]] == ["count_login_again"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("attempts", "status"), [(12, 0), (13, 2)])
 def test_an_sdk_that_outlasts_the_error_leaves_a_gap(project, attempts, status):
     setting = f'import os\nos.environ["AWS_MAX_ATTEMPTS"] = "{attempts}"\n'
@@ -190,6 +200,7 @@ def test_an_sdk_that_outlasts_the_error_leaves_a_gap(project, attempts, status):
     assert ("tolerant:finish" in offered_declarations(report)) == bool(status)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("case", "status"),
     [(case, 2) for case in ("voucher", "voucher_ignored", "merge", "transfer", "two_deposits")]
@@ -208,6 +219,7 @@ def test_a_suspected_loss_without_call_sites_is_a_gap(project, case, status):
         project.explore("--declare", "tolerant:*", *words, status=0)
 
 
+@pytest.mark.release
 def test_an_effect_that_could_not_fail_excludes_a_pass(project):
     options, tests = "--effect race,stale-index --scope single-region", "binary or unused"
     report = explore_varied(project, options, tests, status=2)
@@ -216,6 +228,7 @@ def test_an_effect_that_could_not_fail_excludes_a_pass(project):
     assert explore_varied(project, options, tests, status=0)["verdict"] == "PASS"
 
 
+@pytest.mark.release
 def test_an_index_lags_on_the_data_of_a_test(project):
     [finding] = explore_varied(project, "--effect stale-index", "folder", status=1)["findings"]
     assert (finding["class"], finding["operation"]) == ("wrong-result", "Query")

@@ -82,6 +82,7 @@ def test_a_file_is_the_unit_for_tests_that_depend_on_each_other(project):
     ]
 
 
+@pytest.mark.release
 def test_dependent_tests_are_noticed_and_replayed_as_a_file(project):
     write_tests(project, DEPENDENT)
     (project.folder / "test_red.py").write_text("def test_a(): pass\ndef test_b(): assert 0\n")
@@ -103,6 +104,7 @@ def restock(table, count):
 """
 
 
+@pytest.mark.release
 def test_the_caller_of_a_wrapper_is_named_and_the_wrapper_stays_accepted(project):
     (project.folder / "shop.py").write_text(WRAPPED)
     line = "data-loss lost-response shop.py:update UpdateItem shop ADD qty :n\n"
@@ -118,6 +120,7 @@ def bump(table):
 """
 
 
+@pytest.mark.release
 def test_one_cause_is_one_finding_and_is_accepted_whole(project):
     write_tests(project, "table.put_item(Item=dict(pk='a', n=1))\ndef test_a(): shop.bump(table)\n")
     (project.folder / "shop.py").write_text(READ_AND_PUT)

@@ -24,6 +24,7 @@ def classes(findings):
     return {one["function"]: one["class"] for one in findings}
 
 
+@pytest.mark.release
 def test_behavior_decides_and_declarations_close_the_gaps(project):
     report = explore(project, status=1)
     bugs = ["cache_version", "count_in_json", "prolong", "tidy"]
@@ -45,6 +46,7 @@ def test_behavior_decides_and_declarations_close_the_gaps(project):
     assert unmatched["reason"] == "that no test has matched: data:x"
 
 
+@pytest.mark.release
 def test_a_replay_and_a_regression_test_keep_the_declarations(project):
     options = ["--declare", "strict:get_or_create", "--emit-test"]
     [finding] = explore(project, *options, only="get_or_create", status=1)["findings"]

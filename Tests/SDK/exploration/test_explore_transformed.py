@@ -202,6 +202,7 @@ def selected(name: str) -> list[pathlib.Path]:
     return [path for path in EXPLORATIONS[name][1] if not CASES or path.parent.name in CASES]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", list(filter(selected, EXPLORATIONS)))
 @pytest.mark.parametrize("start", range(0, len(SEEDS), SEEDS_PER_CLUSTER))
 def test_verdicts_survive_transformation(name: str, start: int) -> None:
@@ -210,6 +211,7 @@ def test_verdicts_survive_transformation(name: str, start: int) -> None:
     assert_verdicts_hold(EXPLORATIONS[name][0], variants)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("case", [case for case in COMMAND_EFFECTS if not CASES or case in CASES])
 @pytest.mark.parametrize("seed", SEEDS)
 def test_verdicts_of_whole_commands_survive_transformation(case: str, seed: int) -> None:

@@ -76,6 +76,7 @@ def test_transactions_get_no_advice_to_use_mrsc(report):
     assert "MRSC" not in note["fix"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("test", "options", "kind", "text"),
     [
@@ -143,6 +144,7 @@ READS = {
 }
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("effect", READS)
 def test_a_misused_read_is_a_finding_or_a_gap_that_a_declaration_closes(project, effect):
     for name in ("reads.py", "read_checks.py"):

@@ -12,6 +12,8 @@ from exploration import test_explore
 from exploration.test_explore import LOST_RESPONSE, PYTEST, Project
 from exploration.test_explore_verdicts import BLOCKING, SHOP, write_tests
 
+pytestmark = pytest.mark.release
+
 project = test_explore.project
 WORDS = [*LOST_RESPONSE, "--", *PYTEST]
 # The statements of the worker before which a test inserts its damage.

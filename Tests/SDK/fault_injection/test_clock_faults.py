@@ -2,9 +2,10 @@
 
 import time
 
+import pytest
 from change_streams.test_streams import EU, US, Stream
 from conftest import regions_text, wait_until
-from fake_time import fake_time
+from preloading import fake_time
 
 
 def test_a_slow_clock_cannot_write_before_a_collected_tombstone(cluster_factory):
@@ -53,6 +54,7 @@ def test_a_fast_clock_expires_no_stream(cluster_factory):
     assert len(live.all()) == len(deleted.all()) == 1
 
 
+@pytest.mark.dynamic
 def test_a_frozen_clock_is_rejected(cluster_factory):
     cluster = cluster_factory(text=regions_text(US, nodes=1))
     cluster.environment.update(fake_time("2024-05-01 12:00:00"))

@@ -42,6 +42,7 @@ def assert_round_trip(cluster, source, target, expected):
 
 # Processes
 
+@pytest.mark.quick
 def test_kill(healthy, table):
     pid = healthy.node("us-east-1-a")["pid"]
     fault = healthy.fault("kill", "us-east-1-a")
@@ -101,6 +102,7 @@ def test_restart(healthy):
 
 # Links
 
+@pytest.mark.quick
 def test_partition_between_regions(healthy, table):
     fault = healthy.fault("partition", US, EU)
     assert all("nothing arrives" in m["expected"] for m in fault["measurements"])

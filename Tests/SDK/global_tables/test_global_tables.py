@@ -220,6 +220,7 @@ def test_delete_table_removes_one_replica_only(three_regions):
 
 # Replication
 
+@pytest.mark.quick
 def test_a_write_in_any_region_appears_in_all(three_regions, table):
     for number, region in enumerate(REGIONS):
         key = f"from-{region}"
@@ -287,6 +288,7 @@ def conflicts_of(cluster, table, key):
     return [c for c in cluster.conflicts(table) if c["key"] == {"pk": {"S": key}}]
 
 
+@pytest.mark.quick
 def test_concurrent_updates_of_different_attributes(healthy, table):
     """The worked example of item-level last writer wins: one update is lost, and only the ledger
     tells."""
@@ -333,6 +335,7 @@ def test_strong_reads_see_the_own_region_only(healthy, table):
     everywhere(healthy, table, "strong", {"n": 1})
 
 
+@pytest.mark.quick
 def test_an_older_write_does_not_raise_a_deleted_item(healthy, table):
     healthy.put(table, US, "grave", n=1)
     everywhere(healthy, table, "grave", {"n": 1})
@@ -440,6 +443,7 @@ def test_a_replica_added_under_load_holds_everything(healthy):
 
 # Pauses and lag
 
+@pytest.mark.quick
 def test_a_pause_queues_and_healing_drains(healthy):
     name = unique("paused")
     healthy.create_table(name, US, regions=[EU, AP])

@@ -19,6 +19,8 @@ from conftest import ROOT
 
 from local_testing import doubtful_requests, request_outcomes, test_like
 
+pytestmark = pytest.mark.release
+
 servers = test_like.servers
 INSTALLED = importlib.metadata.version("moto")
 VERSIONS = os.environ.get("ATOLL_MOTO_VERSIONS", f"4.2.14 5.0.28 5.1.22 {INSTALLED}").split()

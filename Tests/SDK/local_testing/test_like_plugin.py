@@ -3,9 +3,12 @@
 import socket
 import sys
 
+import pytest
 from conftest import BINARY
 
 from local_testing import test_plugin_suites
+
+pytestmark = pytest.mark.release
 
 run = test_plugin_suites.run
 

@@ -12,6 +12,8 @@ from conftest import BINARY, end_with_parent
 from local_testing import test_plugin_suites
 from local_testing.test_like_plugin import HELPERS, section
 
+pytestmark = pytest.mark.release
+
 run = test_plugin_suites.run
 
 IMPORTS = "from moto import mock_aws\nimport unittest\n" + HELPERS

@@ -165,6 +165,7 @@ def start(installed, tmp_path):
     return start
 
 
+@pytest.mark.release
 def test_the_page_prints_what_it_says(start, tmp_path):
     for name, program in NAMED.findall(PAGE):
         (tmp_path / name).write_text(program)

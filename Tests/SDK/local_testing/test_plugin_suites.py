@@ -7,6 +7,8 @@ import sys
 import pytest
 from conftest import BINARY, ROOT, end_with_parent
 
+pytestmark = pytest.mark.release
+
 NO_REQUESTS = "the tests sent no request to the cluster"
 REAL_KEY = {"AWS_ACCESS_KEY_ID": "AKIAEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret"}
 

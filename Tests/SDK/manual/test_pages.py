@@ -11,7 +11,7 @@ import sys
 import time
 
 import pytest
-from conftest import BINARY, ROOT, port_offset, run_on_schedule, select_pause, wait_until
+from conftest import BINARY, ROOT, port_offset, select_pause, wait_until
 
 README = ROOT / "README.md"
 DOCS = ROOT / "docs"
@@ -79,7 +79,7 @@ class Clone:
         if command.startswith("eval "):
             printed = self.run(f"true; {command}; env | grep ^AWS_")
             return self.run("export " + printed)
-        done = run_on_schedule(
+        done = subprocess.run(
             ["bash", "-c", command], cwd=self.directory, env=self.environment, text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         # Of a cluster without ports of its own "atoll up" is enough.
@@ -243,6 +243,7 @@ def test_a_cause_matches_when_one_attempt_succeeded():
 
 # The README and the tour
 
+@pytest.mark.release
 def test_the_readme_prints_what_it_says(tmp_path):
     follow_alone(tmp_path, README)
 

@@ -11,6 +11,7 @@ import pytest
 from manual import test_pages
 from conftest import BINARY, ROOT
 from manual.test_pages import NAMED, PAGES
+from sweeps import release_only
 
 # Pages whose transcripts another test runs, and how many commands that test expects.
 ELSEWHERE = {
@@ -28,7 +29,13 @@ CALL = re.compile(r"(?:^|(?<=\s)(?<!-t )|\$\(|scripts/|release/)atoll +(?!atoll 
 
 # Transcripts
 
-@pytest.mark.parametrize("page", FOLLOWED, ids=lambda page: page.stem)
+# These pages run whole sets of experiments with production's timings.
+LONG = [NAMED[name] for name in ("first-experiment", "rpo-and-rto", "find-a-bug")]
+
+
+@pytest.mark.parametrize(
+    "page", [release_only(page) if page in LONG else page for page in FOLLOWED],
+    ids=lambda page: page.stem)
 def test_a_page_prints_what_it_says(page, tmp_path):
     test_pages.follow_alone(tmp_path, page)
 

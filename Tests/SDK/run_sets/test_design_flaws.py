@@ -51,6 +51,7 @@ def verdicts(rows):
     return {name: row["verdict"] for name, row in rows.items()}
 
 
+@pytest.mark.release
 def test_the_sound_shop_survives_every_built_in_scenario(tmp_path):
     copy_shop(tmp_path)
     status, rows = run_scenarios(tmp_path, "standard")

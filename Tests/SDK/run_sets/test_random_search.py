@@ -5,7 +5,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from conftest import BINARY, regions_text, run_on_schedule, wait_until
+from conftest import BINARY, regions_text, wait_until
 from experiments import test_run
 
 place = test_run.place
@@ -44,7 +44,7 @@ def test_an_interrupted_search_continues_and_saves_its_failure(place: Path) -> N
     assert (place / "app/app-seed-1.yaml").read_text() == "mine"
 
     assert "out/mark" not in Path(report["search"]["experiment"]).read_text()
-    saved = run_on_schedule(
+    saved = subprocess.run(
         [
             BINARY,
             "run",

@@ -24,6 +24,8 @@ import on_ray
 import set_files
 from trouble import CampaignError
 
+pytestmark = pytest.mark.release
+
 # Kills the `atoll run` above this script, as a machine without memory would.
 KILL_RUN = """
 pid=$$

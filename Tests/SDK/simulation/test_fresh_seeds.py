@@ -1,31 +1,19 @@
-"""Simulates seeds that derive from the commit, so that each commit tries new ones.
-
-The summary of "scripts/test" prints each command with its seeds.
-"""
+"""Simulates seeds that derive from the commit, so that each commit tries new ones."""
 
 import os
 import subprocess
-import zlib
 from ctypes.util import find_library
 
 import pytest
-from conftest import BINARY, ROOT
+from conftest import BINARY
+from sweeps import SEED, release_only
+
+pytestmark = pytest.mark.computes
 
 
-def first_seed():
-    """Derives a seed from HEAD, or from the build in a checkout without git's history."""
-    head = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True)
-    source = head.stdout if head.returncode == 0 else subprocess.check_output([BINARY, "version"])
-    return zlib.crc32(source)
-
-
-FIRST = first_seed()
-
-
-def simulate(count, options, record_property):
-    words = ["sim", "--seeds", f"{FIRST}..{FIRST + count - 1}", *options.split()]
+def simulate(count, options):
+    words = ["sim", "--seeds", f"{SEED}..{SEED + count - 1}", *options.split()]
     line = " ".join(["atoll", *words])
-    record_property("simulated", line)
     # Simulations allocate a lot, which is faster with mimalloc.
     environment = dict(os.environ, LD_PRELOAD=find_library("mimalloc") or "")
     done = subprocess.run(
@@ -35,8 +23,8 @@ def simulate(count, options, record_property):
     assert f"{count} seeds: {count} passed" in done.stdout
 
 
-def test_short_runs(record_property):
-    simulate(20, "--for 3s", record_property)
+def test_short_runs():
+    simulate(20, "--for 3s")
 
 
 @pytest.mark.parametrize(
@@ -54,8 +42,9 @@ def test_short_runs(record_property):
         "--for 5s --rate 50 --power-cut --strong",
     ],
 )
-def test_long_runs(options, record_property):
-    simulate(10, options, record_property)
+@pytest.mark.parametrize("count", [1, release_only(20)])
+def test_long_runs(options, count):
+    simulate(count, options)
 
 
 def test_an_index_deletion_that_takes_effect_after_its_timeout():

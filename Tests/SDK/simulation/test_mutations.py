@@ -3,10 +3,13 @@
 import os
 import re
 import subprocess
+import warnings
 from ctypes.util import find_library
 
 import pytest
-from conftest import BINARY, report_retry
+from conftest import BINARY
+
+pytestmark = pytest.mark.computes
 
 
 def injected_bugs():
@@ -69,7 +72,8 @@ def test_a_check_finds_the_bug(bug):
     assert done.returncode == 0 and row, done.stdout + done.stderr
     assert re.search(CHECKS.get(bug, ""), row["check"]), done.stdout
     if row["tried"] != "1":
-        report_retry(
+        warnings.warn(
             f"the known seed misses {bug}; update InjectedBug+KnownSeed.swift with the seed that "
-            f"'atoll sim --zoo --bug {bug} --for 10s' prints"
+            f"'atoll sim --zoo --bug {bug} --for 10s' prints",
+            stacklevel=1,
         )

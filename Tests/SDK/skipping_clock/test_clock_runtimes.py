@@ -9,6 +9,8 @@ from conftest import ROOT
 
 from skipping_clock.test_clock_hazards import on_clock
 
+pytestmark = pytest.mark.release
+
 PROGRAMS = Path(__file__).with_name("programs")
 ADAPTERS = ROOT / ".build" / "adapters"
 RUNTIMES = {

@@ -14,6 +14,8 @@ import pytest
 from conftest import BINARY, ROOT, Cluster, regions_text, wait_until
 from released_contents import EU, US, contents
 
+pytestmark = pytest.mark.release
+
 DIST = ROOT / ".build/dist-aarch64"
 ARM_BINARY = DIST / "atoll/bin/atoll"
 ELF_AARCH64 = 183

@@ -15,7 +15,7 @@ import sys
 import types
 
 import pytest
-from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, report_retry, wait_until
+from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, wait_until
 
 sys.path.append(str(ROOT / "scripts" / "campaign.d"))
 
@@ -31,6 +31,8 @@ from folder import Folder  # noqa: E402
 from kit import Kit  # noqa: E402
 from results import Results  # noqa: E402
 from trouble import CampaignError  # noqa: E402
+
+pytestmark = pytest.mark.release
 
 SMALL = ["--for", "2s", "--shape", "2x3", "--rate", "20", "--tables", "plain", "--requests", "single"]
 
@@ -384,16 +386,11 @@ def test_a_matrix_runs_on_a_ray_that_was_there_with_the_kit_sent_to_it(place):
                                  RAY_AUTH_MODE="token", RAY_AUTH_TOKEN=os.urandom(16).hex(),
                                  RAY_worker_niceness="0")
         note = place.path / "ray" / "ray_current_cluster"
-        # Ray's startup timeout is fixed, and a busy machine can exceed it.
-        for _ in range(3):
-            head = place.spawn(
-                ROOT / ".venv-ray" / "bin" / "python", on_ray.HEAD, "start", "--head", "--block", "--num-cpus=1",
-                f"--port={8000 + port_offset()}", "--min-worker-port=0", "--max-worker-port=0",
-                "--include-dashboard=false", "--disable-usage-stats", f"--object-store-memory={100 << 20}")
-            wait_until(lambda: note.exists() or head.poll() is not None, 120, "Ray")
-            if note.exists():
-                break
-            report_retry("Ray did not start")
+        head = place.spawn(
+            ROOT / ".venv-ray" / "bin" / "python", on_ray.HEAD, "start", "--head", "--block", "--num-cpus=1",
+            f"--port={8000 + port_offset()}", "--min-worker-port=0", "--max-worker-port=0",
+            "--include-dashboard=false", "--disable-usage-stats", f"--object-store-memory={100 << 20}")
+        wait_until(lambda: note.exists() or head.poll() is not None, 120, "Ray")
         assert note.exists(), "Ray did not start"
         told, said = place.run(
             "cut.yaml", "--topology", "pair.yaml", "--set", "limit=1ms,20s", "--seeds", "1..2",

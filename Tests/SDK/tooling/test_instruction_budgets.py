@@ -19,6 +19,8 @@ import instructions
 from client import ServiceError
 from cluster import table_definition
 
+pytestmark = pytest.mark.dynamic
+
 REQUEST_BUDGETS = {"GetItem": 47_500, "PutItem": 77_500}
 EVENT_BUDGET = 8_500
 REQUESTS_PER_ROUND = 200

@@ -4,10 +4,13 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from conftest import ROOT, regions_text, wait_until
 
 sys.path.append(str(ROOT / "scripts" / "bench.d"))
 import fallback  # noqa: E402
+
+pytestmark = pytest.mark.release
 
 US, EU = "us-east-1", "eu-west-1"
 

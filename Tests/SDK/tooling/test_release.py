@@ -15,6 +15,8 @@ import boto3
 import pytest
 from conftest import BINARY, ROOT, port_offset, wait_until
 
+pytestmark = pytest.mark.release
+
 # Commands without a noun: the cluster is meant.
 DAILY = ["up", "down", "status", "local", "init", "run", "exec", "explore", "demo", "fault", "heal"]
 INTERNAL = ["gateway", "dax-node", "job", "terminal-guardian", "complete", "manual"]

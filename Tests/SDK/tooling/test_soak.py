@@ -67,6 +67,7 @@ class Soak:
         return [state["pid"], state["gatewayPid"], *(node["pid"] for node in state["nodes"])]
 
 
+@pytest.mark.release
 def test_a_minute_finds_nothing(tmp_path):
     with Soak(tmp_path, "--for", "1m", "--seed", "1") as soak:
         assert soak.process.wait(600) == 0, soak.output()
@@ -83,6 +84,7 @@ def test_a_minute_finds_nothing(tmp_path):
     assert 0 < last.stored < last.disk  # Segments are made with all their space.
 
 
+@pytest.mark.release
 def test_a_difference_is_found_and_the_cluster_kept(tmp_path):
     """With an `atoll` whose `diff` says that the regions differ."""
     liar = tmp_path / "liar"
@@ -99,6 +101,7 @@ def test_a_difference_is_found_and_the_cluster_kept(tmp_path):
     assert str(kept) in soak.output() and (kept / "recording" / "clients.jsonl").stat().st_size > 0
 
 
+@pytest.mark.release
 def test_ctrl_c_ends_early_and_twice_gives_up(tmp_path):
     with Soak(tmp_path, "--for", "1h") as soak:
         wait_until(lambda: "nodes serve" in soak.output(), 60, "the load")
