@@ -1,9 +1,7 @@
 """OpenTofu and the AWS provider apply the configuration of docs/how-to/terraform.md."""
 
 import json
-import os
 import re
-import shutil
 import subprocess
 
 import pytest
@@ -60,10 +58,6 @@ def invoice_settings(cluster):
     }
 
 
-@pytest.mark.skipif(
-    not (TOOLS.exists() or shutil.which("micromamba") or os.environ.get("CI")),
-    reason="scripts/prepare-terraform needs micromamba; in CI its absence fails the test",
-)
 def test_global_tables_are_applied_and_changed_without_drift_and_destroyed(
     cluster_factory, tmp_path
 ):

@@ -11,6 +11,6 @@ extension Trait where Self == ConditionTrait {
         #else
             let isWanted = true
         #endif
-        return .enabled(if: isWanted, "slow: use --filter, or 'scripts/test group simulations'")
+        return .enabled(if: isWanted, "slow: use --filter, or 'scripts/test swift'")
     }
 }
