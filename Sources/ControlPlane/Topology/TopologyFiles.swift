@@ -8,14 +8,14 @@ public struct TopologyFiles: Sendable {
     /// The folders, in search order.
     public var folders: [String]
 
-    /// `topologies` below `$ATOLL_HOME`, then below the current directory, then the built-in ones.
+    /// `topologies` below the current directory, then below `$ATOLL_HOME`, then the built-in ones.
     public static var standard: TopologyFiles {
-        var folders: [String] = []
+        var folders = ["topologies"]
         if let home = getenv("ATOLL_HOME") {
             let path = String(cString: home)
             if !path.isEmpty { folders.append(path + "/topologies") }
         }
-        folders += ["topologies", BuiltInFiles.topologies]
+        folders.append(BuiltInFiles.topologies)
         return TopologyFiles(folders: folders)
     }
 

@@ -152,7 +152,7 @@ def test_a_cluster_is_found_from_any_folder_unless_its_name_is_ambiguous(run, tm
     try:
         up("a")
         done = run(BINARY, "status", *choice, "--json")
-        assert json.loads(done.stdout)["topology"] == "built-in:/topologies/local.yaml"
+        assert json.loads(done.stdout)["topology"].endswith("/topologies/local.yaml")
         assert f"{tmp_path}/a/.atoll" in done.stderr
         run(BINARY, "down", *choice, status=1, ATOLL_DIR=str(tmp_path / "other"))
         up("b")

@@ -9,10 +9,10 @@ public struct ExperimentFiles {
     /// The folders, in search order.
     var folders: [String]
 
-    /// `scripts/experiments` below `$ATOLL_HOME`, then below the current directory, then built in.
+    /// `scripts/experiments` below the current directory, then below `$ATOLL_HOME`, then built in.
     public static var standard: ExperimentFiles {
         let home = getenv("ATOLL_HOME").map { [String(cString: $0) + "/"] } ?? []
-        let folders = (home + [""]).map { $0 + "scripts/experiments" }
+        let folders = ([""] + home).map { $0 + "scripts/experiments" }
         return ExperimentFiles(folders: folders + [BuiltInFiles.experiments])
     }
 
