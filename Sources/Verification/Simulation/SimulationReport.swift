@@ -34,6 +34,8 @@ public struct SimulationFailure: Equatable, Sendable {
     public var source: Source
     /// The history check that failed, if the source is a checker.
     public var check: ConsistencyCheck?
+    /// What tells this check from the others of its source, such as its place in the code.
+    public var rule: String?
     /// A summary in the first line, and details in the others.
     public var text: String
     /// The facts behind the text, if a history checker found the violation in this process.
@@ -43,9 +45,16 @@ public struct SimulationFailure: Equatable, Sendable {
     /// Virtual time since the first start.
     public var after: Nanoseconds { self.at.since(SimulatedCluster.start) }
 
-    public init(source: Source, check: ConsistencyCheck? = nil, text: String, at: Instant) {
+    public init(
+        source: Source,
+        check: ConsistencyCheck? = nil,
+        rule: String? = nil,
+        text: String,
+        at: Instant
+    ) {
         self.source = source
         self.check = check
+        self.rule = rule
         self.text = text
         self.at = at
     }
@@ -59,20 +68,11 @@ public struct SimulationFailure: Equatable, Sendable {
 
     public var summary: String { String(self.text.prefix { $0 != "\n" }) }
 
-    /// The message without names, times and numbers, for recognizing the failure while shrinking.
+    /// Whether the same check found both failures, whatever their nodes, items and times.
     ///
-    /// Words with a digit are omitted, because a smaller cluster has fewer regions to name. Text
-    /// after a colon is dropped as detail, except in checker and crash messages.
-    public var signature: String {
-        var words: [Substring] = []
-        for word in self.summary.split(whereSeparator: \.isWhitespace)
-        where !word.contains(where: \.isNumber) {
-            words.append(word)
-            let isDetailed =
-                word.hasSuffix(":") && self.source != .checker && self.source != .process
-            if isDetailed || words.count == 12 { break }
-        }
-        return "\(self.source.rawValue): \(words.joined(separator: " "))"
+    /// A run must not be shrunk into one that fails for another reason, such as a missing heal.
+    public func isOfSameKind(as other: SimulationFailure) -> Bool {
+        self.source == other.source && self.check == other.check && self.rule == other.rule
     }
 }
 

@@ -145,9 +145,17 @@ final class SimulationRun: SimulationObserver {
 
     var hasFailed: Bool { !self.failures.isEmpty }
 
-    func recordFailure(_ source: SimulationFailure.Source, _ text: String) {
+    func recordFailure(
+        _ source: SimulationFailure.Source,
+        _ text: String,
+        file: StaticString = #fileID,
+        line: UInt = #line
+    ) {
         guard self.failures.count < 20 else { return }
-        self.failures.append(SimulationFailure(source: source, text: text, at: self.world.now))
+        let rule = "\(file):\(line)"
+        self.failures.append(
+            SimulationFailure(source: source, rule: rule, text: text, at: self.world.now)
+        )
         self.world.isStopped = true
     }
 
@@ -197,39 +205,6 @@ final class SimulationRun: SimulationObserver {
         while let timeoutProbe, timeoutProbe.result == nil, !self.hasFailed {
             self.advanceTime(by: TimeoutExpiryProbe.pause)
         }
-    }
-
-    /// Advances virtual time by the span, or until a failure.
-    func advanceTime(by span: Nanoseconds) {
-        let end = self.world.now + span
-        while self.world.now < end, !self.hasFailed { self.world.run(until: end) }
-    }
-
-    /// Advances virtual time until a polled condition holds, and returns whether it did.
-    func wait(
-        _ limit: Nanoseconds,
-        every step: Nanoseconds = .milliseconds(20),
-        until holds: () -> Bool
-    ) -> Bool {
-        let end = self.world.now + limit
-        while !holds() {
-            guard self.world.now < end, !self.hasFailed else { return false }
-            self.advanceTime(by: step)
-        }
-        return true
-    }
-
-    /// Waits for a condition, and fails the run with the message on timeout.
-    @discardableResult
-    func waitOrFail(
-        within limit: Nanoseconds,
-        every step: Nanoseconds = .milliseconds(20),
-        message: String,
-        _ holds: () -> Bool
-    ) -> Bool {
-        if self.wait(limit, every: step, until: holds) { return true }
-        self.recordFailure(.liveness, message)
-        return false
     }
 
     // MARK: Operators

@@ -86,7 +86,8 @@ struct SeedTests {
         shrinker.shrink()
         #expect(shrinker.trial.operations < finding.operations)
         let again = Simulator.run(try Scenario(json: shrinker.scenario.json), options)
-        #expect(again.failures.first?.signature == finding.failure?.signature)
+        let original = try #require(finding.failure)
+        #expect(again.failures.first?.isOfSameKind(as: original) == true)
     }
 }
 

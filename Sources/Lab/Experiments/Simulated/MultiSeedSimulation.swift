@@ -128,6 +128,7 @@ private struct ExperimentShrinkTrialRunner: ShrinkTrialRunner {
         guard let line = lines.first(where: { $0.result == .failed }) else { return trial }
         trial.failure = SimulationFailure(
             source: .checker,
+            rule: line.text,
             text: "expectation: \(line.text)",
             at: report.clientsBegan
         )

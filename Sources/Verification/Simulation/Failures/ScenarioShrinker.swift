@@ -18,7 +18,7 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
     /// The options of the latest runs.
     public private(set) var options: SimulationOptions
     private var runner: Runner
-    private let signature: String
+    private let original: SimulationFailure
     private let runsMax: Int
     /// Called after each batch, with whether it found a smaller scenario.
     private let progress: (ScenarioShrinker, _ isSmaller: Bool) -> Void
@@ -42,7 +42,7 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
         self.runsMax = runsMax
         self.progress = progress
         self.trial = found.trial
-        self.signature = failure.signature
+        self.original = failure
     }
 
     public mutating func shrink() {
@@ -65,9 +65,9 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
     private mutating func keepFirstFailingScenario(of smaller: [Scenario]) -> Int? {
         guard self.canContinue, !smaller.isEmpty else { return nil }
         self.runs += smaller.count
-        let signature = self.signature
+        let original = self.original
         let found = self.runner.findFirstMatchingScenario(smaller, options: self.options) {
-            $0.failure?.signature == signature
+            $0.failure?.isOfSameKind(as: original) == true
         }
         if let found {
             self.scenario = smaller[found.place]

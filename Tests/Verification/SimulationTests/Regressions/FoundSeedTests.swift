@@ -138,13 +138,13 @@ struct FoundSeedTests {
     }
 
     /// A wrong run must not be shrunk into another one that is wrong for another reason.
-    @Test("failure signatures depend on the message, not on the regions")
-    func signatures() {
-        func signature(_ text: String) -> String {
-            SimulationFailure(source: .liveness, text: text, at: .zero).signature
+    @Test("the kind of a failure depends on its rule, and not on its text")
+    func kindsOfFailure() {
+        func failure(rule: String, _ text: String) -> SimulationFailure {
+            SimulationFailure(source: .liveness, rule: rule, text: text, at: .zero)
         }
-        let late = "writes are not in all of these regions within 60s"
-        #expect(signature("us-east-1, eu-west-1: \(late)") == signature("us-east-1: \(late)"))
-        #expect(signature("us-east-1: \(late)") != signature("us-east-1: requests fail"))
+        let late = failure(rule: "replication", "us-east-1, eu-west-1: writes are late")
+        #expect(late.isOfSameKind(as: failure(rule: "replication", "us-east-1: writes are late")))
+        #expect(!late.isOfSameKind(as: failure(rule: "requests", late.text)))
     }
 }

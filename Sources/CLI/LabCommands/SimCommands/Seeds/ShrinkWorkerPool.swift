@@ -146,6 +146,7 @@ extension ShrinkTrialResult {
         value["text"] = .string(failure.text)
         value["at"] = .integer(failure.at.nanoseconds)
         if let check = failure.check { value["check"] = .string(check.rawValue) }
+        if let rule = failure.rule { value["rule"] = .string(rule) }
         return value
     }
 
@@ -158,6 +159,7 @@ extension ShrinkTrialResult {
             failure = SimulationFailure(
                 source: source,
                 check: json["check"]?.string.flatMap(ConsistencyCheck.init),
+                rule: json["rule"]?.string,
                 text: text,
                 at: Instant(nanoseconds: json["at"]?.uint64 ?? 0)
             )
