@@ -55,9 +55,9 @@ final class ClientConnection: NodeRequestSender {
     /// The connection's ID in the history, which is the number of its first recorded operation.
     var historyClientID: UInt32?
     /// The history record of the current request.
-    @exclusivity(unchecked) var record: (any RequestRecord)?
+    @exclusivity(unchecked) var record: RecordedRequest?
     /// The record of a request that may execute although a fault withholds its response.
-    private var withheldRecord: (any RequestRecord)?
+    private var withheldRecord: RecordedRequest?
     /// The client's address, read from the kernel once.
     private(set) lazy var address = self.tcp.peer?.text
     private(set) lazy var owner = self.tcp.caller

@@ -35,9 +35,9 @@ public final class Gateway {
     /// The address to listen on in addition to 127.0.0.1.
     private let address: ListenAddress
     /// Records the history, or is nil if recording is off.
-    let recorder: (any TrafficRecorder)?
+    let recorder: HistoryRecorder?
     /// Checks and audits requests, or is nil if all requests are allowed without auditing.
-    let authenticator: (any GatewayAuthenticator)?
+    let authenticator: IAMAuthenticator?
     /// The TLS context, which `start()` sets if the gateway has certificates.
     private(set) var tls: TLSContext?
     let tracer: Tracer?
@@ -59,8 +59,8 @@ public final class Gateway {
 
     public init(
         _ configuration: GatewayConfiguration,
-        recorder: (any TrafficRecorder)? = nil,
-        authenticator: (any GatewayAuthenticator)? = nil,
+        recorder: HistoryRecorder? = nil,
+        authenticator: IAMAuthenticator? = nil,
         on loop: EventLoop
     ) {
         self.loop = loop

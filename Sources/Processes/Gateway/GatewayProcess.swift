@@ -6,8 +6,8 @@ public enum GatewayProcess {
     /// Serves until the process is signalled to stop, or throws if a port cannot be bound.
     public static func run(
         _ configuration: GatewayConfiguration,
-        recorder: (EventLoop) throws(LoopError) -> (any TrafficRecorder)?,
-        authenticator: (EventLoop) throws(LoopError) -> (any GatewayAuthenticator)?,
+        recorder: (EventLoop) throws(LoopError) -> HistoryRecorder?,
+        authenticator: (EventLoop) throws(LoopError) -> IAMAuthenticator?,
         diesWithParent: Bool
     ) throws(GatewayError) {
         raiseFileDescriptorLimit()

@@ -1,5 +1,5 @@
 import Authorization
-public import ControlAPI
+import ControlAPI
 import DynamoAPI
 public import EventLoop
 import HTTP
@@ -12,7 +12,7 @@ public import Topology
 /// Authenticates callers, evaluates their IAM policies and writes the audit trail.
 ///
 /// While policies are enforced, it rejects any request that it cannot decode or evaluate.
-public final class IAMAuthenticator: GatewayAuthenticator {
+public final class IAMAuthenticator {
     private let settings: SecuritySettings
     /// Whether any setting needs requests to be checked; optional TLS alone does not.
     private let inspectsRequests: Bool
@@ -45,7 +45,8 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         )
     }
 
-    public func authenticate(_ candidate: PendingAuthRequest) {
+    /// Allows or rejects a request, after the endpoint's faults and before any node sees it.
+    func authenticate(_ candidate: PendingAuthRequest) {
         guard self.inspectsRequests, !candidate.isHealthCheck else { return candidate.allow() }
         self.headers.indexHeaders(of: candidate.request, in: candidate.bytes)
         let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
@@ -285,12 +286,12 @@ public final class IAMAuthenticator: GatewayAuthenticator {
 
     // MARK: The gateway's calls
 
-    public func reloadKeys() -> GatewayAPI.AuthStatus {
+    func reloadKeys() -> GatewayAPI.AuthStatus {
         self.keys.reloadIfChanged()
         return .init { ($0.keysFault, $0.trail) = (self.keys.loadError, self.trail?.status) }
     }
 
-    public func explainPolicyDecision(
+    func explainPolicyDecision(
         _ request: GatewayAPI.AuthRequest,
         regions: GatewayRegionList,
         reply: RouteReply<GatewayAPI.AuthorizationExplanation>
@@ -298,9 +299,10 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         try self.explainer.explainDecision(request, regions: regions, reply: reply)
     }
 
-    public func flushAuditRecords() { self.trail?.flush() }
+    /// Flushes at the end of each loop turn, before the turn's output is sent.
+    func flushAuditRecords() { self.trail?.flush() }
 
-    public func close() {
+    func close() {
         self.keys.close()
         self.trail?.flush()
     }

@@ -1,4 +1,4 @@
-public import ControlAPI
+import ControlAPI
 import DynamoAPI
 public import EventLoop
 import HTTP
@@ -13,7 +13,7 @@ import OperatingSystem
 ///
 /// A write that certainly had no effect fails. One that gets a server error, or whose response is
 /// lost, stays indeterminate. A node's response is recorded even if the client has disconnected.
-public final class HistoryRecorder: TrafficRecorder {
+public final class HistoryRecorder {
     private let loop: EventLoop
     let file: AppendOnlyFile
     let schemas: KeySchemaCache
@@ -71,14 +71,14 @@ public final class HistoryRecorder: TrafficRecorder {
     }
 
     /// Passes a turn's lines to the kernel, before the turn's other output is sent.
-    public func flush() {
+    func flush() {
         self.bodies.flush()
         self.file.flush()
     }
 
-    public func close() { self.file.close() }
+    func close() { self.file.close() }
 
-    public var status: GatewayAPI.HistoryRecordingStatus {
+    var status: GatewayAPI.HistoryRecordingStatus {
         .init {
             ($0.file, $0.error) = (self.file.path, self.file.failure?.description)
             $0.operations = UInt64(self.nextID - 1)
@@ -87,7 +87,8 @@ public final class HistoryRecorder: TrafficRecorder {
 
     // MARK: Requests
 
-    public func recordRequest(_ request: RequestAwaitingRecording) {
+    /// Records the request before any node sees it, and then forwards or rejects it.
+    func recordRequest(_ request: RequestAwaitingRecording) {
         guard self.file.failure == nil, let source = request.operation else {
             return request.forward()
         }
@@ -523,8 +524,8 @@ public final class HistoryRecorder: TrafficRecorder {
 
     // MARK: Lines
 
-    /// Adds a fault, heal or note line to the history.
-    public func annotateHistory(_ request: GatewayAPI.AnnotateHistoryRequest) -> Bool {
+    /// Adds a fault, heal or note line to the history; returns false for an unknown kind.
+    func annotateHistory(_ request: GatewayAPI.AnnotateHistoryRequest) -> Bool {
         var annotation = HistoryAnnotation(
             self.names.internString(request.text),
             time: request.at ?? self.loop.now
@@ -546,7 +547,8 @@ public final class HistoryRecorder: TrafficRecorder {
         return true
     }
 
-    public func recordFaultHit(text: String) {
+    /// Records that a request fault has just hit a request, which `text` describes for people.
+    func recordFaultHit(text: String) {
         let text = self.names.internString(text)
         self.appendEvent(.fault(HistoryAnnotation(text, time: self.loop.now, isHit: true)))
     }

@@ -2,7 +2,7 @@ import HTTP
 import History
 
 /// The history record of a client request in flight.
-final class RecordedRequest: RequestRecord {
+final class RecordedRequest {
     private let recorder: HistoryRecorder
     let operations: [RecordedOperation]
     /// The number of the first operation; the others follow.
@@ -39,6 +39,9 @@ final class RecordedRequest: RequestRecord {
         self.recorder.recordResponse(to: self, response, bytes: bytes)
     }
 
+    /// Notes what other clients can already observe of a response that is still crossing a link.
+    ///
+    /// Returns true if that completes the record.
     func recordExecution(_ response: HTTPResponse, bytes: [UInt8]) -> Bool {
         guard self.isNumbered else {
             self.recordResponse(response, bytes: bytes)
@@ -50,17 +53,21 @@ final class RecordedRequest: RequestRecord {
         return false
     }
 
+    /// Records that no node received the request.
     func recordRejection(_ reason: String) {
         self.recorder.recordRejection(of: self, error: reason)
     }
 
     func recordFailedLookup() { self.recordRejection(RecordedFault.failedLookupError) }
 
+    /// Records that the request was sent to a node, but the response was lost.
     func recordLostResponse(_ reason: String) {
         self.recorder.recordLostResponse(of: self, error: reason)
     }
 
+    /// The request may execute, but the client gets no response.
     func recordWithheldResponse() { self.recorder.recordWithheldResponse(of: self) }
 
+    /// The client has disconnected, but the request may execute; its outcome may follow.
     func recordDisconnect() { self.recorder.recordDisconnect(of: self) }
 }

@@ -1,87 +1,64 @@
-public import ControlAPI
+import ControlAPI
 import EventLoop
-public import HTTP
-
-/// Authenticates and authorizes requests.
-///
-/// It sees each request after the endpoint's faults and before any node or service does.
-public protocol GatewayAuthenticator: AnyObject {
-    /// Allows or rejects the request, at once or later.
-    func authenticate(_ request: PendingAuthRequest)
-
-    /// Rereads the access keys, and reports what is failing.
-    func reloadKeys() -> GatewayAPI.AuthStatus
-
-    /// Explains a policy decision, at once or later.
-    func explainPolicyDecision(
-        _ request: GatewayAPI.AuthRequest,
-        regions: GatewayRegionList,
-        reply: RouteReply<GatewayAPI.AuthorizationExplanation>
-    ) throws(APIError)
-
-    /// Flushes buffered records at the end of each loop turn, before the turn's output is sent.
-    func flushAuditRecords()
-
-    func close()
-}
+import HTTP
 
 /// The regions that a gateway serves now.
-public struct GatewayRegionList {
+struct GatewayRegionList {
     unowned let gateway: Gateway
 
     /// The region names, starting with the default region.
-    public var names: [String] { self.gateway.regions.map(\.name) }
+    var names: [String] { self.gateway.regions.map(\.name) }
 
     /// Returns the ports of the region's nodes that are not known to be down.
-    public func nodePorts(of region: String) -> [UInt16] {
+    func nodePorts(of region: String) -> [UInt16] {
         self.gateway.regions.first { $0.name == region }?.nodes.filter { $0.health != .down }
             .map(\.port) ?? []
     }
 }
 
 /// The response to a request, as the authenticator observes it.
-public struct AuthenticatedRequestResponse {
-    public let status: Int
-    public let body: ArraySlice<UInt8>
+struct AuthenticatedRequestResponse {
+    let status: Int
+    let body: ArraySlice<UInt8>
     /// The request ID, which is empty if the client had disconnected.
-    public let requestID: ArraySlice<UInt8>
+    let requestID: ArraySlice<UInt8>
 }
 
 /// A request that waits for the authenticator to allow or reject it.
-public struct PendingAuthRequest {
+struct PendingAuthRequest {
     let client: ClientConnection
     let target: Region
-    public let request: HTTPRequest
+    let request: HTTPRequest
     /// The signing name of the service that would receive the request, or nil for DynamoDB.
-    public let service: String?
-    public let regions: GatewayRegionList
+    let service: String?
+    let regions: GatewayRegionList
 
     /// The buffer that the ranges of ``request`` index.
-    public var bytes: [UInt8] { self.client.bytes }
-    public var region: String { self.target.name }
+    var bytes: [UInt8] { self.client.bytes }
+    var region: String { self.target.name }
     /// The region that the signature must name; nil if the gateway chose the region.
-    public var signingRegion: String? {
+    var signingRegion: String? {
         self.client.isProxied || self.client.isSignedForAlias ? nil : self.region
     }
     /// Whether the request arrived over TLS.
-    public var isSecure: Bool { self.client.stream.isSecure }
+    var isSecure: Bool { self.client.stream.isSecure }
     /// Whether the request comes from the cluster's own user on this machine, and not from a
     /// browser.
-    public var isFromLocalOwner: Bool { self.client.isFromOwner && !self.client.isFromBrowser }
+    var isFromLocalOwner: Bool { self.client.isFromOwner && !self.client.isFromBrowser }
     /// The client's address, or nil if the client disconnected before it was first read.
-    public var address: String? { self.client.address }
+    var address: String? { self.client.address }
     /// Whether the request has the form of a global endpoint health check.
-    public var isRoutingHealthCheck: Bool { self.client.isRoutingHealthCheck }
+    var isRoutingHealthCheck: Bool { self.client.isRoutingHealthCheck }
 
     /// The target and decompressed body, or nil if the request is not a POST or cannot be
     /// decompressed.
-    public var operation: (bytes: [UInt8], target: Range<Int>, body: Range<Int>)? {
+    var operation: (bytes: [UInt8], target: Range<Int>, body: Range<Int>)? {
         self.client.operation
     }
 
     /// The call that ``service`` would receive, or nil if it is too large or cannot be
     /// decompressed.
-    public var relayed: ForwardedServiceRequest? {
+    var relayed: ForwardedServiceRequest? {
         let bytesMax = self.regions.gateway.limits.serviceCallBytesMax
         return ForwardedServiceRequest(self.request, self.bytes).flatMap {
             $0.body.count <= bytesMax ? $0 : nil
@@ -89,17 +66,17 @@ public struct PendingAuthRequest {
     }
 
     /// The request as it was sent and signed, if its body arrived in signed chunks.
-    public var chunked: (request: HTTPRequest, bytes: [UInt8])? { self.client.chunked }
+    var chunked: (request: HTTPRequest, bytes: [UInt8])? { self.client.chunked }
 
     /// Calls `onEnd` once with the response.
     ///
     /// The response is nil if the client disconnected before the request was sent on.
-    public func observeResponse(_ onEnd: @escaping (AuthenticatedRequestResponse?) -> Void) {
+    func observeResponse(_ onEnd: @escaping (AuthenticatedRequestResponse?) -> Void) {
         guard !self.client.isClosed || self.client.shouldExecute else { return onEnd(nil) }
         self.client.onEnd = onEnd
     }
 
-    public func allow() {
+    func allow() {
         // During the check the client may have disconnected, or a fault may have blackholed the
         // request.
         guard self.client.shouldExecute else { return }
@@ -107,13 +84,13 @@ public struct PendingAuthRequest {
     }
 
     /// Rejects the request with a DynamoDB error whose `__type` is `type`.
-    public func reject(status: Int, type: String, body: [UInt8]) {
+    func reject(status: Int, type: String, body: [UInt8]) {
         let name = String(type.split(separator: "#").last ?? "")
         self.client.reject(status: status, name: name, body: body)
     }
 
     /// Rejects the request in another service's protocol; `headers` include the content type.
-    public func reject(status: Int, headers: [(name: String, value: String)], body: [UInt8]) {
+    func reject(status: Int, headers: [(name: String, value: String)], body: [UInt8]) {
         let fields = headers.map { "\r\n\($0.name): \($0.value)" }.joined()
         self.client.respond(
             status: status,
