@@ -18,9 +18,10 @@ import TableJobs
     static let version = "0.1.0"
 
     private typealias CommandHandler = (ParsedCommand, Console) throws -> Int32
+    private typealias Handlers = [(commands: [CommandSpec], run: CommandHandler)]
 
     /// Every command, with the function that executes it.
-    private static var handlers: [(commands: [CommandSpec], run: CommandHandler)] {
+    private static var handlers: Handlers {
         [
             (
                 CommandCatalog.all,
@@ -66,6 +67,15 @@ import TableJobs
 
     static var commands: [CommandSpec] { self.handlers.flatMap(\.commands) }
 
+    /// Spares a cluster's processes the parsing of all descriptions, which takes 10 ms each.
+    private static func selectHandlers(for arguments: [String]) -> Handlers {
+        switch Array(arguments.prefix(2)) {
+        case ["node", "--topology"]: [(NodeCommand.all, NodeCommand.run)]
+        case ["gateway", "--topology"]: [(GatewayCommand.all, GatewayCommand.run)]
+        default: self.handlers
+        }
+    }
+
     static func main() {
         InheritedProcessState.openStandardStreams()
         self.setDefaultHomeDirectory()
@@ -95,8 +105,10 @@ import TableJobs
             return SkippedRun.run(Array(arguments.dropFirst()), console)
         }
         do {
-            let help = HelpText(commands: self.commands, style: console.style)
-            let parser = ArgumentParser(commands: self.commands)
+            let handlers = self.selectHandlers(for: arguments)
+            let commands = handlers.flatMap(\.commands)
+            let help = HelpText(commands: commands, style: console.style)
+            let parser = ArgumentParser(commands: commands)
             switch try parser.parse(
                 DynamoDBLocalCommand.normalizeFlags(CampaignCommand.normalizeFlags(arguments))
             ) {
@@ -105,7 +117,7 @@ import TableJobs
             case .run(let command):
                 try FrozenClockCheck.run(before: command.spec.name)
                 ClusterLocator.locateCluster(command, console)
-                let handler = self.handlers.first {
+                let handler = handlers.first {
                     $0.commands.contains { $0.path == command.spec.path }
                 }
                 return try handler!.run(command, console)

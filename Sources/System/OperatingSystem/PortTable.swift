@@ -21,7 +21,7 @@ public enum PortTable {
     /// Whether any user's process listens on a TCP port.
     public static func hasListener(port: UInt16) -> Bool { !self.listeners(port: port).isEmpty }
 
-    /// Returns the TCP ports on which any user's process listens. Each call takes milliseconds.
+    /// Returns the TCP ports on which any user's process listens, which takes milliseconds.
     public static func listeningPorts() -> Set<UInt16> {
         Set(self.rows(of: "tcp", while: \.isListening).map(\.port))
     }

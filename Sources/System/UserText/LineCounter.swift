@@ -18,7 +18,7 @@ public struct LineCounter: Sendable {
         }
     }
 
-    /// Advances over whole characters. Libraries scan them, because this module is not specialized.
+    /// Advances over whole characters with library calls, because this module is not specialized.
     mutating func advance(overAll text: [UInt8]) {
         text.withUnsafeBytes { text in
             guard let base = text.baseAddress else { return }
