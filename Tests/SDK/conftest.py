@@ -55,7 +55,8 @@ def pytest_report_header():
 
 
 def pytest_collection_modifyitems(items):
-    items.sort(key=lambda item: item.path.parent.name not in FIRST_FOLDERS)
+    ranks = {name: rank for rank, name in enumerate(FIRST_FOLDERS)}
+    items.sort(key=lambda item: ranks.get(item.path.parent.name, len(ranks)))
 
 
 def wait_until(condition, seconds=30, what="the condition"):

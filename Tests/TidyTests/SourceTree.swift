@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 
 /// The package's own files, as the tidy tests read them.
 enum SourceTree {
@@ -31,9 +32,9 @@ enum SourceTree {
 
         var imports: [String] {
             self.lines.compactMap { line in
+                guard !line.hasPrefix(" ") else { return nil }
                 let words = line.split(separator: " ")
-                guard let at = words.firstIndex(of: "import"), at <= 1, words.count > at + 1,
-                    !line.hasPrefix(" ")
+                guard let at = words.firstIndex(of: "import"), at <= 1, words.count > at + 1
                 else { return nil }
                 return String(words[at + 1])
             }
@@ -44,6 +45,7 @@ enum SourceTree {
             self.lines.enumerated().compactMap { index, line in
                 let code = line.trimmingCharacters(in: .whitespaces)
                 guard !code.hasPrefix("//") else { return nil }
+                guard code.utf8.contains(UInt8(ascii: "\"")) else { return (index + 1, code) }
                 let bare = code.replacingOccurrences(
                     of: #""[^"]*""#,
                     with: "\"\"",
@@ -58,15 +60,19 @@ enum SourceTree {
         try self.files(below: "Sources/\(target)", ending: ".swift")
     }
 
+    /// Most tests read all sources, which takes seconds each time.
+    private static let filesByPath = Mutex<[String: File]>([:])
+
     static func files(below folder: String, ending: String) throws -> [File] {
         let base = self.root.appendingPathComponent(folder)
         let names = try FileManager.default.subpathsOfDirectory(atPath: base.path)
         return try names.filter { $0.hasSuffix(ending) }.sorted().map { name in
-            let text = try String(
-                contentsOf: base.appendingPathComponent(name),
-                encoding: .utf8
-            )
-            return File(path: "\(folder)/\(name)", lines: text.components(separatedBy: "\n"))
+            let path = "\(folder)/\(name)"
+            if let file = self.filesByPath.withLock({ $0[path] }) { return file }
+            let text = try String(contentsOf: base.appendingPathComponent(name), encoding: .utf8)
+            let file = File(path: path, lines: text.components(separatedBy: "\n"))
+            self.filesByPath.withLock { $0[path] = file }
+            return file
         }
     }
 }

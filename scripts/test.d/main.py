@@ -17,8 +17,8 @@ from steps import ROOT, StepFailed, Steps, clock
 from swift import SwiftTests
 
 # Most SDK tests wait for timeouts or replication, and need a fifth of a core on average. This
-# many leave a core's worth of time to the steps in the background.
-WORKERS = 8
+# many leave half a core to the steps in the background, which then end at about the same time.
+WORKERS = 7
 # Browsers, emulators and compilers need about half a core each.
 FEW_WORKERS = 4
 # More than two unoptimized clusters on two cores make requests time out.

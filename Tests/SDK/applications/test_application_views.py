@@ -11,6 +11,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
+import pytest
 import chromium
 from chromium import Page
 from conftest import BINARY, end_with_parent, wait_until
@@ -18,6 +19,8 @@ from playwright.sync_api import expect
 from report_page import report_page
 
 from applications.test_lost_write_export import EU, US, define_table, read_export
+
+pytestmark = pytest.mark.release
 
 browser = chromium.browser
 HOSTILE = "</script><img src=x>\x1b[2J"

@@ -224,6 +224,8 @@ def test_generated_load_reconnects_after_errors(tmp_path, host):
     plan = {
         "regions": [US, EU],
         "global-endpoint": {"interval": "1s", "threshold": 1, "ttl": "1s"},
+        # A failover that is faster than the lag would lose increments.
+        "replication": "none",
         "load": {US: "20/s"},
         "steps": [{"at": "2s", "fault": f"endpoint {US} --shape errors --for 9s"}],
         "expect": [f"unavailable in {US} < 7s", "rpo < 1m"],

@@ -6,6 +6,7 @@ import re
 import subprocess
 import sys
 
+import pytest
 import chromium
 from conftest import BINARY
 from experiments.test_run import environment as isolated_environment
@@ -55,6 +56,7 @@ def test_the_exported_writes_repair_the_shop(tmp_path):
     assert f"all {audit[1]} orders are counted" in repaired.stdout, repaired.stdout
 
 
+@pytest.mark.release
 def test_a_first_set_has_working_links_and_only_its_own_lesson(tmp_path, browser):
     def atoll(*words):
         options = {"cwd": tmp_path, "env": isolated_environment(tmp_path), "text": True}

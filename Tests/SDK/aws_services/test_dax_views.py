@@ -68,6 +68,7 @@ def test_prometheus_and_top_tell_the_same(cluster):
     wait_until(lambda: "2 of 4, for another" in cluster.atoll("top", "--once").stdout)
 
 
+@pytest.mark.release
 def test_the_page_shows_it_until_a_flush_and_then_a_new_primary(cluster, browser):  # noqa: F811
     page = Page(browser, address(cluster))
     page.shows(f"DAX in {EU} serves stale items for another", "prices pk=tea", f"replicated from {US}")

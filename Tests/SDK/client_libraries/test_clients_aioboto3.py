@@ -5,6 +5,8 @@ import pytest
 
 from conftest import ROOT
 
+pytestmark = pytest.mark.release
+
 PYTHON = ROOT / ".venv-aioboto3" / "bin" / "python"
 PROGRAM = ROOT / "Tests" / "SDK" / "clients" / "aioboto3" / "program.py"
 CHECKS = ["resource", "concurrent", "paginators", "waiters", "regions", "errors"]

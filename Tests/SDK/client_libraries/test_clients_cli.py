@@ -12,6 +12,8 @@ import pytest
 
 from conftest import unique, wait_until
 
+pytestmark = pytest.mark.release
+
 # The Pythons that have them.
 AWS_1, AWS_2 = sys.executable, "/usr/bin/python3"
 FORKS = pathlib.Path(__file__).parents[1] / "clients" / "aws_forks.py"

@@ -259,6 +259,7 @@ def test_a_wrong_file_names_its_line(tmp_path, step, message):
     assert status != 0 and not output and "my.yaml:2" in errors and message in errors
 
 
+@pytest.mark.release
 def test_a_search_that_is_too_large_prints_what_it_found_and_claims_nothing(tmp_path):
     steps = [
         {"in": order_model.REGIONS[n % 3], "client": str(n), "sql": ADD + " RETURNING ALL NEW *"}

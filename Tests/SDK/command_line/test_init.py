@@ -55,6 +55,7 @@ def outline(place):
     return json.loads(atoll(place, "run", "atoll.yaml", "--check", "--json").stdout)
 
 
+@pytest.mark.release
 def test_the_draft_for_a_template_passes_unchanged_with_route_53s_timings(tmp_path):
     (tmp_path / "items.py").write_text(ITEMS)
     (tmp_path / "template.yaml").write_text(TEMPLATE)

@@ -8,6 +8,8 @@ import urllib.request
 import pytest
 from conftest import Cluster, regions_text, typed, unique, wait_until
 
+pytestmark = pytest.mark.release
+
 US, EU = "us-east-1", "eu-west-1"
 BINARY_VALUE = bytes(range(256)) * 1_590
 # JSON takes six bytes for this character, so little data makes a large response.
@@ -94,6 +96,7 @@ def test_changes_beyond_one_response_are_counted(cluster, table):
     assert "delivered 72 changes" in cluster.atoll("deliver", "--all").stdout
 
 
+@pytest.mark.ci
 def test_a_failed_delivery_is_not_reported_as_zero(cluster, table):
     cluster.fault("pause-replication", US)
     cluster.put(table, US, "key")
@@ -102,6 +105,7 @@ def test_a_failed_delivery_is_not_reported_as_zero(cluster, table):
     assert done.returncode == 1 and "no delivery is confirmed" in done.stderr
 
 
+@pytest.mark.ci
 def test_conflicts_beyond_one_response_are_paged(cluster, table):
     count = 1_500
     cluster.fault("partition", US, EU)

@@ -51,7 +51,6 @@ def colors(elements: Locator, name: str) -> set[str]:
     return {color_name(css) for css in elements.evaluate_all(script, name)}
 
 
-@pytest.mark.ci
 def test_stranded_writes_are_shown_as_last_known(cluster: Cluster, bare_page: Page) -> None:
     cluster.fault("pause-replication", US, EU)
     for number in range(7):

@@ -27,7 +27,6 @@ def cluster():
         cluster.close()
 
 
-@pytest.mark.ci
 def test_a_key_is_followed_to_its_leader_and_to_the_next_one(cluster, bare_page):
     view = visit(cluster, bare_page, "ring", table="shop")
     control(view, "Key").fill(HOSTILE)

@@ -214,7 +214,6 @@ def test_each_demo_runs_and_cleans_up(cluster, page):
     assert not page.complaints
 
 
-@pytest.mark.ci
 def test_a_demo_reports_what_really_happened(cluster, page):
     """Without the demo's pause the read is not stale, and the page must not claim that it is."""
     page.button("Start: A stale read").click()

@@ -131,6 +131,7 @@ def test_wrong_requests_are_explained(cluster):
     assert (status, printed) == (400, f"atoll: {error['error']}\n  {error['hint']}\n")
 
 
+@pytest.mark.release
 def test_generated_requests_get_described_responses(cluster, description, tmp_path):
     tested = constrained(description)
     (tmp_path / "openapi.json").write_text(json.dumps(tested, indent=1))

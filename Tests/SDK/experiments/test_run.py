@@ -12,6 +12,7 @@ import pytest
 from chromium import browser  # noqa: F401
 from conftest import BINARY, ROOT, is_running, wait_until
 from report_page import report_page
+from sweeps import sweep
 
 # Those on auto scaling have no seeds, and are in test_scaling.py; those that move clients to another
 # table, or disassociate a replica, run only for real, in test_run_tables.py and test_disassociation.py.
@@ -81,13 +82,14 @@ def figure(report, name, scope=None):
 
 @pytest.mark.computes
 @pytest.mark.parametrize("path", EXPERIMENTS, ids=lambda path: path.stem)
-def test_those_that_come_with_atoll_hold_in_virtual_time(place, path):
+@pytest.mark.parametrize("seed", sweep([1, 2, 3], in_ci=1))
+def test_those_that_come_with_atoll_hold_in_virtual_time(place, path, seed):
     done = subprocess.run(
-        [BINARY, "run", str(path), "--seeds", "1..3"], cwd=place,
+        [BINARY, "run", str(path), "--seeds", str(seed)], cwd=place,
         # As in scripts/test: simulations allocate a lot.
         env=dict(environment(place), LD_PRELOAD=find_library("mimalloc") or ""), capture_output=True, text=True, timeout=200)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "all expectations met in 3 runs" in done.stdout
+    assert "PASS: all" in done.stdout
     text = path.read_text()
     assert "# Source:" in text and "Learn:" in text
 

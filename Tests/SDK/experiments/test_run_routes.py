@@ -57,6 +57,7 @@ def test_a_switch_moves_a_load_on_both_hosts(place):
     status, both = run(place, """
         regions: [us-east-1, eu-west-1]
         global-endpoint: {ttl: 0s}
+        replication: none  # A failover that is faster than the lag would lose increments.
         load: {us-east-1: 50/s}
         steps:
           - {at: 300ms, fault: endpoint us-east-1 --shape errors --for 3s}

@@ -10,6 +10,8 @@ from exploration import test_explore
 from exploration.test_explore import HANGING, LOST_RESPONSE, PYTEST
 from exploration.test_explore_verdicts import write_tests
 
+pytestmark = pytest.mark.release
+
 project = test_explore.project
 # One test retries an increment, and the other a plain assignment.
 SCRIPT = (
@@ -41,6 +43,7 @@ def test_two_commands_drive_any_runner(project):
     assert not (project.folder / "x").exists()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("words", "message"),
     [
@@ -82,7 +85,6 @@ def test_a_file_is_the_unit_for_tests_that_depend_on_each_other(project):
     ]
 
 
-@pytest.mark.release
 def test_dependent_tests_are_noticed_and_replayed_as_a_file(project):
     write_tests(project, DEPENDENT)
     (project.folder / "test_red.py").write_text("def test_a(): pass\ndef test_b(): assert 0\n")
@@ -104,7 +106,6 @@ def restock(table, count):
 """
 
 
-@pytest.mark.release
 def test_the_caller_of_a_wrapper_is_named_and_the_wrapper_stays_accepted(project):
     (project.folder / "shop.py").write_text(WRAPPED)
     line = "data-loss lost-response shop.py:update UpdateItem shop ADD qty :n\n"
@@ -120,7 +121,6 @@ def bump(table):
 """
 
 
-@pytest.mark.release
 def test_one_cause_is_one_finding_and_is_accepted_whole(project):
     write_tests(project, "table.put_item(Item=dict(pk='a', n=1))\ndef test_a(): shop.bump(table)\n")
     (project.folder / "shop.py").write_text(READ_AND_PUT)
@@ -140,6 +140,7 @@ def test_every_runner_of_a_command_is_explored(project):
     assert (report["tests"], report["findings"][0]["test"]) == (2, "test_second.py::test_a")
 
 
+@pytest.mark.ci
 def test_requests_after_the_last_runner_prevent_a_pass(project):
     write_tests(project, "def test_a(): shop.save(table)\n")
     script = f"{shlex.join(PYTEST)} && sh hang.sh"
@@ -197,6 +198,7 @@ def test_a_line_without_a_call_site_never_accepts_a_request_of_botocore(project)
     assert project.explore(*LOST_RESPONSE, "--", *PYTEST, status=1)["accepted"] == []
 
 
+@pytest.mark.ci
 def test_requests_on_a_missing_table_are_no_pass(project):
     read = """call GetItem '{"TableName": "absent", "Key": {"pk": {"S": "a"}}}' || true"""
     script = HANGING.partition("call CreateTable")[0] + read
@@ -204,6 +206,7 @@ def test_requests_on_a_missing_table_are_no_pass(project):
     assert "Its tables must exist" in report["problem"]["hint"]
 
 
+@pytest.mark.ci
 def test_a_test_that_exits_its_process_has_not_passed(project):
     write_tests(project, "def test_a():\n    shop.save(table)\n    os._exit(0)\n")
     report = project.explore(*LOST_RESPONSE, "--", *PYTEST, status=2)

@@ -11,6 +11,8 @@ from conftest import BINARY, ROOT, wait_until
 from exploration import test_explore
 from exploration.test_explore import HANGING, LOST_RESPONSE, PYTEST, Project
 
+pytestmark = pytest.mark.release
+
 project = test_explore.project
 CASES = ROOT / "Tests" / "SDK" / "verdicts"
 # The class and effect that each function of verdicts/app.py must get.
@@ -76,7 +78,6 @@ def test_transactions_get_no_advice_to_use_mrsc(report):
     assert "MRSC" not in note["fix"]
 
 
-@pytest.mark.release
 @pytest.mark.parametrize(
     ("test", "options", "kind", "text"),
     [
@@ -98,6 +99,7 @@ def test_fail_on_turns_a_note_into_a_finding_with_its_log(project, test, options
         assert finding["assertion"] in (project.folder / finding["log"]).read_text()
 
 
+@pytest.mark.ci
 def test_error_handlers_are_judged_by_what_the_call_leaves(project):
     for name in ("handlers.py", "handler_checks.py"):
         (project.folder / name).write_text((CASES / name).read_text())
@@ -144,7 +146,6 @@ READS = {
 }
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("effect", READS)
 def test_a_misused_read_is_a_finding_or_a_gap_that_a_declaration_closes(project, effect):
     for name in ("reads.py", "read_checks.py"):
@@ -175,6 +176,7 @@ def write_tests(project, text):
     (project.folder / "test_shop.py").write_text(TABLE + text)
 
 
+@pytest.mark.ci
 def test_a_site_that_only_a_failing_test_reaches_is_inconclusive(project):
     write_tests(project, "def test_a(): shop.save(table)\ndef test_b(): assert shop.drop(table)\n")
     coverage = project.explore(*LOST_RESPONSE, "--", *PYTEST, status=2)["coverage"]
@@ -186,6 +188,7 @@ def test_a_test_that_passes_once_per_process_is_explored(project):
     assert project.explore(*LOST_RESPONSE, "--", *PYTEST, status=0)["trials"] == 1
 
 
+@pytest.mark.ci
 def test_an_accepted_finding_hides_no_other_at_its_line(project):
     write_tests(project, "def test_a(): shop.add(table, 'likes')\n")
     project.explore("--accept", *LOST_RESPONSE, "--", *PYTEST, status=0)

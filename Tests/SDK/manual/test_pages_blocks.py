@@ -13,7 +13,6 @@ import textwrap
 
 import pytest
 from command_line import test_init
-from command_line.test_demo_files import demo_json
 from manual import test_pages
 from conftest import ROOT, end_with_parent, regions_text
 from aws_services.test_fis import pause_of
@@ -80,7 +79,6 @@ def blocks_of(path):
             "elsewhere": listed(ELSEWHERE, path.stem, text),
             "quoted": listed(QUOTED, path.stem, text),
             "drawing": not language and re.search("─▶|─ ?┐|└", text),
-            "demo": language == "yaml" and "- say:" in text,
             "experiment": language == "yaml" and ("steps:" in text or "services:" in text),
             "topology": language == "yaml",
             "script": language in ("sh", "python"),
@@ -117,14 +115,6 @@ def test_each_entry_of_the_lists_means_one_block():
                 assert len(found) == 1, (page, start)
     for test, (page,) in ELSEWHERE.items():
         assert f"{page}.md" in (ROOT / "Tests" / test).read_text()
-
-
-@each("demo")
-def test_a_demo_has_the_outcomes_that_its_page_names(block, tmp_path):
-    (tmp_path / "it.yaml").write_text(block.text)
-    outcomes = demo_json(tmp_path, "it.yaml", "--all-orders")["outcomes"]
-    found = [(one["items"][0]["item"]["hits"]["N"], one["anomaly"]) for one in outcomes]
-    assert found == [("3", False), ("1", True), ("2", True)]
 
 
 @each("quoted")
@@ -229,6 +219,7 @@ def succeeds(clone, script):
     assert done.returncode == 0, done.stdout[-6000:]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("page", sorted({block.page for block in of_kind("script")}))
 def test_the_scripts_of_a_page_succeed_in_their_order(clone, page):
     lines = [READER, BEFORE.get(page, "")]

@@ -11,7 +11,7 @@ import pytest
 from conftest import BINARY, ROOT
 
 PATCHES = Path(__file__).with_name("flaws")
-# Each flaw has a scenario that exposes it, and the cause that its row must report.
+# Each flaw has a scenario that exposes it, and the cause that its run must report.
 FLAWS = {
     "static-health": ("region-errors", "checks-passed"),
     "read-only-health": ("writes-fail", "checks-passed"),
@@ -36,15 +36,20 @@ def copy_shop(folder, flaw=None):
         subprocess.run(["patch", "-p1", "-i", PATCHES / f"{flaw}.patch"], cwd=folder, check=True)
 
 
-def run_scenarios(folder, selection):
-    """Returns the exit status, and the rows by scenario."""
+def run_shop(folder, *options):
+    """Returns the exit status and the report."""
     done = subprocess.run(
-        [BINARY, "run", "shop.yaml", "--scenarios", selection, "--output", "set"],
+        [BINARY, "run", "shop.yaml", *options, "--output", "out"],
         cwd=folder,
         env={"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(folder)},
     )
-    report = json.loads((folder / "set/report.json").read_text())
-    return done.returncode, {row["scenario"]: row for row in report["rows"]}
+    return done.returncode, json.loads((folder / "out/report.json").read_text())
+
+
+def run_scenarios(folder, selection):
+    """Returns the exit status, and the rows by scenario."""
+    status, report = run_shop(folder, "--scenarios", selection)
+    return status, {row["scenario"]: row for row in report["rows"]}
 
 
 def verdicts(rows):
@@ -76,22 +81,30 @@ def test_the_sound_shop_survives_errors_in_its_primary_region(tmp_path):
 
 
 @pytest.mark.parametrize("flaw", FLAWS)
-def test_a_flaw_fails_in_a_row_that_explains_it(tmp_path, flaw):
+def test_a_flaw_fails_under_its_scenario_with_its_cause(tmp_path, flaw):
     scenario, cause = FLAWS[flaw]
     copy_shop(tmp_path, flaw)
-    status, rows = run_scenarios(tmp_path, scenario)
-    assert verdicts(rows) == {"no-fault": "held", scenario: "broken"}
-    assert rows[scenario]["cause"]["kind"] == cause
-    assert status == 1
+    status, report = run_shop(tmp_path, "--scenario", scenario)
+    assert (status, report["verdict"], report["cause"]["kind"]) == (1, "broken", cause)
 
 
-def test_a_flaw_that_needs_two_faults_survives_each_alone(tmp_path):
-    copy_shop(tmp_path, TWO_FAULT_FLAW)
+def write_two_faults(folder):
     steps = [
         {"at": "3s", "fault": "partition ${primary} rest --for 12s"},
         {"at": "5s", "fault": "region-down ${primary} --shape errors --for 10s"},
     ]
-    (tmp_path / "both.yaml").write_text(json.dumps({"title": "Both faults", "steps": steps}))
-    _, rows = run_scenarios(tmp_path, "partition,region-errors,both.yaml")
-    assert rows.pop("both")["cause"]["kind"] == "checks-passed"
+    (folder / "both.yaml").write_text(json.dumps({"title": "Both faults", "steps": steps}))
+
+
+def test_a_flaw_that_needs_two_faults_fails_under_both(tmp_path):
+    copy_shop(tmp_path, TWO_FAULT_FLAW)
+    write_two_faults(tmp_path)
+    status, report = run_shop(tmp_path, "--scenario", "both.yaml")
+    assert (status, report["cause"]["kind"]) == (1, "checks-passed")
+
+
+@pytest.mark.release
+def test_a_flaw_that_needs_two_faults_survives_each_alone(tmp_path):
+    copy_shop(tmp_path, TWO_FAULT_FLAW)
+    _, rows = run_scenarios(tmp_path, "partition,region-errors")
     assert verdicts(rows) == {"no-fault": "held", "partition": "notTested", "region-errors": "held"}

@@ -5,8 +5,11 @@ import signal
 import subprocess
 from pathlib import Path
 
+import pytest
 from conftest import BINARY, regions_text, wait_until
 from experiments import test_run
+
+pytestmark = pytest.mark.release
 
 place = test_run.place
 

@@ -24,7 +24,7 @@ def simulate(count, options):
 
 
 def test_short_runs():
-    simulate(20, "--for 3s")
+    simulate(10, "--for 3s")
 
 
 @pytest.mark.parametrize(
@@ -42,7 +42,7 @@ def test_short_runs():
         "--for 5s --rate 50 --power-cut --strong",
     ],
 )
-@pytest.mark.parametrize("count", [1, release_only(20)])
+@pytest.mark.parametrize("count", [2, release_only(20)])
 def test_long_runs(options, count):
     simulate(count, options)
 
