@@ -1,9 +1,12 @@
 """Environment variables that load a library into Atoll's processes."""
 
 import pathlib
+from ctypes.util import find_library
 
 from conftest import BINARY
 
+# Simulations allocate a lot, which is faster with mimalloc and huge pages.
+ALLOCATOR = {"LD_PRELOAD": find_library("mimalloc") or "", "MIMALLOC_LARGE_OS_PAGES": "1"}
 # The path of the dynamic linker follows the program headers.
 HEADER_BYTES = 4096
 

@@ -55,6 +55,12 @@ The quick tier covers the core of the database, and one cluster, experiment and 
 'scripts/test ci' tests the other features too."""
 
 
+def files_with(mark: str) -> list[str]:
+    """Returns the SDK test files that use a mark, so that pytest need not import the others."""
+    files = sorted((ROOT / "Tests" / "SDK").glob("*/test_*.py"))
+    return [str(file) for file in files if f"mark.{mark}" in file.read_text()]
+
+
 class Tiers:
     def __init__(self, is_optimized: bool) -> None:
         self.is_optimized = is_optimized
@@ -75,19 +81,17 @@ class Tiers:
 
     def prepare_sdk_tests(self) -> None:
         self.build()
-        self.steps.together(
-            lambda: self.command("scripts/prepare ci"),
-            lambda: self.steps.run(
-                "build MeterCheck",
-                ["scripts/swiftpm", "optimized", "build", "--product", "MeterCheck"],
-            ),
-        )
+        meter_check = ["scripts/swiftpm", "optimized", "build", "--product", "MeterCheck"]
+        self.steps.together(self.install, lambda: self.steps.run("build MeterCheck", meter_check))
+
+    def install(self) -> None:
+        self.command("scripts/prepare ci")
         self.command("scripts/prepare.d/lambda")
 
     def pytest(
         self,
         name: str,
-        arguments: Sequence[str | Path],
+        arguments: Sequence[str],
         workers: int = WORKERS,
         *,
         binary: Path | None = None,
@@ -115,13 +119,11 @@ class Tiers:
         self.steps.together(self.quick_sdk_tests, self.swift.run_quick)
 
     def quick_sdk_tests(self) -> None:
-        # An environment of its own shows when a quick test needs a package of another tier. Files
-        # without a quick test may import such packages, so they are not collected.
+        # An environment of its own shows when a quick test needs a package of another tier.
         self.command("scripts/prepare quick")
-        files = sorted((ROOT / "Tests" / "SDK").glob("*/test_*.py"))
-        marked = [file for file in files if "mark.quick" in file.read_text()]
-        workers = len(marked) if self.is_optimized else UNOPTIMIZED_WORKERS
-        self.pytest("quick SDK tests", ["-m", "quick", *marked], workers, environment=".venv-quick")
+        workers = FEW_WORKERS if self.is_optimized else UNOPTIMIZED_WORKERS
+        selection = [*files_with("quick"), "-m", "quick"]
+        self.pytest("quick SDK tests", selection, workers, environment=".venv-quick")
 
     def ci(self) -> None:
         """Overlaps the tests that wait with those that compute, which run in the background."""
@@ -140,11 +142,11 @@ class Tiers:
         self.pytest("SDK tests", selection, binary=PACKAGE / "atoll" / "bin" / "atoll")
 
     def dynamic_sdk_tests(self) -> None:
-        selection = ["Tests/SDK", "-m", f"{IN_CI} and dynamic"]
+        selection = [*files_with("dynamic"), "-m", f"{IN_CI} and dynamic"]
         self.pytest("SDK tests of the dynamic binary", selection, FEW_WORKERS)
 
     def computing_sdk_tests(self) -> None:
-        selection = ["Tests/SDK", "-m", f"{IN_CI} and computes and not dynamic"]
+        selection = [*files_with("computes"), "-m", f"{IN_CI} and computes and not dynamic"]
         self.pytest("SDK tests that compute", selection, 0, is_background=True)
 
     def lint(self) -> None:

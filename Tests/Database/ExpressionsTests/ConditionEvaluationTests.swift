@@ -85,7 +85,7 @@ struct ConditionEvaluationTests {
             Example("n BETWEEN :n AND :two", true), Example("big BETWEEN :n AND :two", false),
             Example("s BETWEEN :s AND :t", true), Example("n BETWEEN neg AND big", true),
             Example("n BETWEEN big AND neg", false), Example("s BETWEEN :n AND :two", false),
-            Example("size(s) BETWEEN :n AND big", true),
+            Example("size(s) BETWEEN :n AND big", true), Example("n BETWEEN neg AND :n", true),
         ]
     )
     func functions(example: Example<Bool>) throws {

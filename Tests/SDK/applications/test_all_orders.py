@@ -106,6 +106,11 @@ def test_a_sound_twin_passes_the_same_kind_of_trial(tmp_path, case):
         assert statement in assumptions
 
 
+def test_a_search_that_cannot_start_is_inconclusive(tmp_path):
+    status, error = play(tmp_path, NAMES, setup="false")
+    assert status == 2 and "the setup failed" in error
+
+
 FUNCTIONS = {
     "regions": ["us-east-1", "eu-west-1"],
     "services": {"api": {"template": str(Path(__file__).with_name("functions") / "mailer.yaml")}},

@@ -11,8 +11,8 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-import pytest
 import chromium
+import pytest
 from chromium import Page
 from conftest import BINARY, end_with_parent, wait_until
 from playwright.sync_api import expect

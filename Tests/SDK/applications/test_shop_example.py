@@ -6,8 +6,8 @@ import re
 import subprocess
 import sys
 
-import pytest
 import chromium
+import pytest
 from conftest import BINARY
 from experiments.test_run import environment as isolated_environment
 

@@ -5,7 +5,6 @@ import signal
 import subprocess
 import sys
 import xml.etree.ElementTree as xml
-from ctypes.util import find_library
 from pathlib import Path
 
 import pytest
@@ -13,6 +12,7 @@ from chromium import browser  # noqa: F401
 from conftest import BINARY, ROOT, is_running, wait_until
 from report_page import report_page
 from sweeps import sweep
+from preloading import ALLOCATOR
 
 # Those on auto scaling have no seeds, and are in test_scaling.py; those that move clients to another
 # table, or disassociate a replica, run only for real, in test_run_tables.py and test_disassociation.py.
@@ -86,8 +86,7 @@ def figure(report, name, scope=None):
 def test_those_that_come_with_atoll_hold_in_virtual_time(place, path, seed):
     done = subprocess.run(
         [BINARY, "run", str(path), "--seeds", str(seed)], cwd=place,
-        # As in scripts/test: simulations allocate a lot.
-        env=dict(environment(place), LD_PRELOAD=find_library("mimalloc") or ""), capture_output=True, text=True, timeout=200)
+        env=environment(place) | ALLOCATOR, capture_output=True, text=True, timeout=200)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "PASS: all" in done.stdout
     text = path.read_text()

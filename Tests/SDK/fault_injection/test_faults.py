@@ -122,7 +122,7 @@ def test_partition_between_regions(healthy, table):
 
 def test_partition_one_way(healthy):
     fault = healthy.fault("partition", "us-east-1-a", "eu-west-1-a", "--one-way")
-    assert {m["expected"] for m in fault["measurements"]} <= {
+    assert {m["expected"] for m in fault["measurements"]} == {
         "nothing arrives", "probes arrive, no replies"}
     # Neither sees a round trip, and only one way is cut: the other's probes arrive.
     assert healthy.probe("us-east-1-a", "eu-west-1-a") == ([], 3)

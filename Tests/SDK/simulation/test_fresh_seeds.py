@@ -2,10 +2,10 @@
 
 import os
 import subprocess
-from ctypes.util import find_library
 
 import pytest
 from conftest import BINARY
+from preloading import ALLOCATOR
 from sweeps import SEED, release_only
 
 pytestmark = pytest.mark.computes
@@ -14,10 +14,8 @@ pytestmark = pytest.mark.computes
 def simulate(count, options):
     words = ["sim", "--seeds", f"{SEED}..{SEED + count - 1}", *options.split()]
     line = " ".join(["atoll", *words])
-    # Simulations allocate a lot, which is faster with mimalloc.
-    environment = dict(os.environ, LD_PRELOAD=find_library("mimalloc") or "")
     done = subprocess.run(
-        [BINARY, *words], env=environment, capture_output=True, text=True, timeout=900
+        [BINARY, *words], env=os.environ | ALLOCATOR, capture_output=True, text=True, timeout=900
     )
     assert done.returncode == 0, f"{line}\n{done.stdout}{done.stderr}"
     assert f"{count} seeds: {count} passed" in done.stdout

@@ -4,10 +4,10 @@ import os
 import re
 import subprocess
 import warnings
-from ctypes.util import find_library
 
 import pytest
 from conftest import BINARY
+from preloading import ALLOCATOR
 
 pytestmark = pytest.mark.computes
 
@@ -43,10 +43,9 @@ ROW = re.compile(r"\S+ +seed (?P<seed>\d+) +(?P<tried>\d+) tried +[\d.]+ s  (?P<
 
 
 def zoo(bug, *options):
-    # Simulations allocate a lot, which is faster with mimalloc.
     return subprocess.run(
         [BINARY, "sim", "--zoo", "--bug", bug, *options],
-        env=dict(os.environ, LD_PRELOAD=find_library("mimalloc") or ""),
+        env=os.environ | ALLOCATOR,
         capture_output=True,
         text=True,
         timeout=1800,

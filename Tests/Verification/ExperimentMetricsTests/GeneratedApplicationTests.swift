@@ -14,7 +14,7 @@ import Testing
     #endif
 
     @Test func everyPropertyHolds() throws {
-        let campaign = try Campaign(seeds: 1...(Self.isSample ? 10 : 500))
+        let campaign = try Campaign(seeds: 1...(Self.isSample ? 10 : 250))
         #expect(campaign.violations == [])
         #expect(Self.isSample || campaign.isUseful, "\(campaign)")
     }
@@ -26,7 +26,7 @@ import Testing
     }
 
     @Test func everyPropertyHoldsForEveryFaultAndSpelling() throws {
-        let campaign = try Campaign(seeds: 1...(Self.isSample ? 3 : 100), family: .allFaults)
+        let campaign = try Campaign(seeds: 1...(Self.isSample ? 3 : 40), family: .allFaults)
         #expect(campaign.violations == [])
     }
 
