@@ -32,6 +32,8 @@ from released_format_17 import (
 )
 from released_local import Local
 
+from compatibility import format_1_store
+
 
 class Released(Cluster):
     """A cluster in an unpacked fixture. It does not run until the test starts it."""
@@ -116,6 +118,13 @@ def test_format_1_is_migrated_and_keeps_working(released, ending):
     cluster.start()
     assert "Migrating" not in cluster.output()
     assert [entry["Item"] for entry in table_contents(cluster, US, "orders")["items"]] == items
+
+
+def test_a_delete_survives_if_its_tombstone_was_collected_before_it_replicated(released):
+    cluster = released()
+    folders = [cluster.data(node["name"]) for node in cluster.nodes()]
+    subprocess.run([sys.executable, format_1_store.__file__, *folders], check=True)
+    cluster.assert_starts_complete()
 
 
 def test_a_migration_that_is_killed_is_tried_again(released):

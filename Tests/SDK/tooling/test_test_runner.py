@@ -82,6 +82,9 @@ def test_each_test_runs_once_in_ci_unless_it_is_marked_for_the_release(project):
     assert project.recorded() == sorted([*set(MARKS) - {"long"}, "swift", "swift"])
     project.run("quick")
     assert project.recorded() == ["quick", "swift"]
+    # The release tier's other commands do not exist here. One of them is the quick tier.
+    project.run("release", status=1)
+    assert project.recorded() == ["long", "quick"]
 
 
 @pytest.mark.parametrize(
