@@ -9,7 +9,8 @@ import shlex
 import signal
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
@@ -81,8 +82,11 @@ class Tiers:
 
     def prepare_sdk_tests(self) -> None:
         self.build()
-        meter_check = ["scripts/swiftpm", "optimized", "build", "--product", "MeterCheck"]
-        self.steps.together(self.install, lambda: self.steps.run("build MeterCheck", meter_check))
+        self.steps.together(self.install, self.build_meter_check)
+
+    def build_meter_check(self) -> None:
+        command = ["scripts/swiftpm", "optimized", "build", "--product", "MeterCheck"]
+        self.steps.run("build MeterCheck", command)
 
     def install(self) -> None:
         self.command("scripts/prepare ci")
@@ -127,12 +131,25 @@ class Tiers:
 
     def ci(self) -> None:
         """Overlaps the tests that wait with those that compute, which run in the background."""
-        self.prepare_sdk_tests()
-        self.steps.together(
-            lambda: self.steps.in_turn(self.dynamic_sdk_tests, self.packaged_sdk_tests),
-            lambda: self.steps.in_turn(self.lint, self.computing_sdk_tests),
-            self.swift.run_all,
-        )
+        self.build()
+        with ThreadPoolExecutor(1) as pool:
+            installation = pool.submit(self.install)
+
+            def once_installed(*tasks: Callable[[], object]) -> None:
+                installation.result()
+                self.steps.in_turn(*tasks)
+
+            def swift_tests() -> None:
+                self.swift.build()
+                # SigV4Tests reads AWS's examples, which come with the SDK tests' packages.
+                once_installed(self.swift.run_all)
+
+            self.build_meter_check()
+            self.steps.together(
+                lambda: once_installed(self.dynamic_sdk_tests, self.packaged_sdk_tests),
+                lambda: once_installed(self.lint, self.computing_sdk_tests),
+                swift_tests,
+            )
 
     def packaged_sdk_tests(self) -> None:
         """Tests the static binary that users install, which also starts three times as fast."""

@@ -37,13 +37,12 @@ class SwiftTests:
         self.run("quick Swift tests", ["--filter", "|".join(patterns)])
 
     def run_all(self) -> None:
-        self.build({})
         self.steps.together(
             lambda: self.run("simulated Swift tests", ["--filter", SIMULATED]),
             lambda: self.run("other Swift tests", ["--skip", SIMULATED]),
         )
 
-    def build(self, variables: Mapping[str, str]) -> None:
+    def build(self, variables: Mapping[str, str] | None = None) -> None:
         """Builds the tests. It does not link `atoll` again, which other tests may be running."""
         command = ["scripts/swiftpm", self.variant, "build", "--product", "atollPackageTests"]
         self.steps.run("build the Swift tests", command, variables, is_background=True)

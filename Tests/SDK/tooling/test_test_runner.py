@@ -95,6 +95,7 @@ def test_each_test_runs_once_in_ci_unless_it_is_marked_for_the_release(project):
         (".venv/bin/python", ["swift"] * 2),
         (SWIFT_TESTS, ["pytest"] * 3),
         ("scripts/build", []),
+        ("scripts/prepare", []),
     ],
 )
 def test_a_failed_step_fails_the_tier_and_independent_steps_still_run(project, failing, others):
