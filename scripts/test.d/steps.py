@@ -74,7 +74,8 @@ class Steps:
         LOGS.mkdir(parents=True, exist_ok=True)
         log = LOGS / (re.sub(r"\W+", "-", name) + ".log")
         start = time.monotonic()
-        print(f"[{clock(start - self.began)}] {name}", flush=True)
+        # One write keeps the lines of concurrent steps apart.
+        print(f"[{clock(start - self.began)}] {name}\n", end="", flush=True)
         priority = IN_BACKGROUND if is_background else []
         with log.open("w") as file:
             # The kernel stops the command if this process is killed.

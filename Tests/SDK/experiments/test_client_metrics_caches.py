@@ -52,14 +52,22 @@ def cluster(cluster_factory):
 
 
 @pytest.fixture
-def reads(cluster):
+def reads(cluster, tmp_path):
     """The reads of the cache in eu-west-1, whose port in the state file becomes the proxy's."""
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as server:
         server.cache_port, server.reads = cluster.dax_port(EU), []
         threading.Thread(target=server.serve_forever, daemon=True).start()
         state = cluster.state
         next(cache for cache in state["dax"] if cache["region"] == EU)["port"] = server.server_port
-        (cluster.cluster_directory / "cluster.json").write_text(json.dumps(state))
+        # The supervisor restores its own state file, so commands get a folder with another one.
+        view = tmp_path / state["name"]
+        view.mkdir()
+        state |= {"directory": str(view), "owner": None}
+        (view / "cluster.json").write_text(json.dumps(state))
+        for path in cluster.cluster_directory.iterdir():
+            if path.name != "cluster.json":
+                (view / path.name).symlink_to(path)
+        cluster.environment["ATOLL_DIR"] = str(tmp_path)
         yield server.reads
         server.shutdown()
 

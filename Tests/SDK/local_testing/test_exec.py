@@ -158,7 +158,9 @@ def test_a_cluster_is_found_from_any_folder_unless_its_name_is_ambiguous(run, tm
         up("b")
         error = run(BINARY, "down", *choice, status=1).stderr
         assert f"cd {tmp_path}/a " in error and f"cd {tmp_path}/b " in error
-        assert "atoll up local --cluster" in run(BINARY, "down", *choice, folder="b").stdout
+        # An installed Atoll has the topology as a file.
+        hint = run(BINARY, "down", *choice, folder="b").stdout
+        assert "atoll up local --cluster" in hint or "/topologies/local.yaml --cluster" in hint
         # Repeating the command must not stop the other folder's cluster.
         assert "is not running" in run(BINARY, "down", *choice, folder="b", status=1).stderr
         assert f"{tmp_path}/a/.atoll" in run(BINARY, "down", *choice).stdout

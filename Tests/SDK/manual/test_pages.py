@@ -286,7 +286,6 @@ def test_the_versions_are_those_installed():
         assert f"\n| {name} | {pinned[package]} " in CLIENTS
 
 
-@pytest.mark.release
 def test_the_programs_print_what_the_page_says(clone):
     """In the page's order: first the cluster is started, then the first program makes the table."""
     for command in START.splitlines():
