@@ -149,6 +149,8 @@ public struct ChangeBatch: Equatable, Sendable {
     public var range: KeyRange
     public var extent: ChangeSequenceRange
     /// When it was sent, on the reference clock; zero in a query and in an older node's backfill.
+    ///
+    /// A backfill chunk has the latest time at which its sender is known to have led.
     public var sentAt = Instant.zero
     public var changes: [RemoteChange]
 

@@ -116,12 +116,16 @@ extension PartitionReplica {
     public func beginLeading(_ turn: inout EventLoopContext) {
         self.partition.becameLeader()
         turn.leadershipCount &+= 1
+        self.assumeTombstonesCollected(until: turn.now)
         self.openChangeFeedReaders(&turn)
         if self.isRepartitioning { turn.scheduler.markDirty(self) }
     }
 
     /// Opens and closes the change feed's readers to match the catalog and the partition's log.
     func openChangeFeedReaders(_ turn: inout EventLoopContext) {
+        if self.readersStage == .inheriting, self.partition.stage == .open {
+            self.assumeTombstonesCollected(until: turn.now)
+        }
         self.readersStage = self.partition.stage
         self.startRegionReplicators(&turn)
         self.reconcileIndexReaders(&turn)

@@ -39,6 +39,8 @@ public final class PartitionReplica: RaftGroupReplica {
     @exclusivity(unchecked) var tombstoneSweep = ItemSweepCursor()
     /// The horizon of the current tombstone sweep, set once the sweep finds old tombstones.
     @exclusivity(unchecked) var horizon: TombstonePurgeBarrier?
+    /// The latest time at which this or an earlier leader may have collected a tombstone.
+    @exclusivity(unchecked) var tombstonesCollectedAt = Instant.zero
     @exclusivity(unchecked) var ttlSweep = ItemSweepCursor()
     @exclusivity(unchecked) var requestedTTLSweep: RequestedTTLSweep?
     /// Cursor and next run of the sweep that deletes old transaction records.

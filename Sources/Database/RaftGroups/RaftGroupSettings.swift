@@ -129,8 +129,6 @@ public enum RaftGroupTiming {
     /// On slow links every lease has expired when it arrives. On links slower than this, writes
     /// time out too.
     static let backfillLease: Nanoseconds = .seconds(5)
-    /// The age up to which a backfill chunk is accepted at any time scale, to allow for slow links.
-    public static let backfillAgeAccepted: Nanoseconds = .seconds(60)
     /// The first retransmission timeout of an early batch.
     static let earlyRetry: Nanoseconds = .seconds(5)
     /// The interval between records of early deliveries, while they change.

@@ -39,9 +39,10 @@ import Testing
     private func deleteSong(at node: Int, _ cluster: Cluster) {
         #expect(cluster.run(within: .seconds(20)) { cluster.isActive("music", at: 3) } != nil)
         cluster.insist(Requests.delete("music", Self.song), of: node)
-        cluster.run(for: .seconds(6))
-        #expect(cluster.held(of: "music", at: 3) == 0)
-        #expect(cluster.tombstoneCount(of: "music", on: 3) == 0)
+        let collected = cluster.run(within: .seconds(10)) {
+            cluster.held(of: "music", at: 3) == 0 && cluster.tombstoneCount(of: "music", on: 3) == 0
+        }
+        #expect(collected != nil)
     }
 
     @Test("a leader that froze during a backfill does not resurrect a deleted item")
@@ -61,19 +62,28 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    /// A younger part must be accepted, because the link may be that slow.
+    enum Receiver: CaseIterable { case collectingLeader, laterLeader, childPartition }
+
     @Test(
-        "a backfill part that waited at a frozen node for a minute resurrects no deleted item",
-        arguments: [true, false]
+        "a backfill part that waited at a frozen node resurrects no deleted item",
+        arguments: Receiver.allCases
     )
-    func frozenRelay(isOld: Bool) throws {
+    func frozenRelay(receiver: Receiver) throws {
         let cluster = self.cluster()
         let part = try self.loseFirstPart(cluster)
         self.deleteSong(at: 0, cluster)
-        if isOld { cluster.run(for: .seconds(60)) }
-        cluster.deliverEvent(.message(.replicate(part), from: part.sourceNode), to: 4)
+        let leader = try #require(cluster.leader(of: "music", partition: 0, region: 1))
+        let relay = leader == 3 ? 4 : 3
+        switch receiver {
+        case .collectingLeader: break
+        case .laterLeader: cluster.crashNode(leader)
+        case .childPartition: cluster.split(0, at: KeyBoundary(1 << 63), at: relay)
+        }
+        cluster.run(for: .seconds(5))
+        #expect(cluster.partitions(at: relay).count == (receiver == .childPartition ? 2 : 1))
+        cluster.deliverEvent(.message(.replicate(part), from: part.sourceNode), to: relay)
         cluster.run(for: .seconds(1))
-        #expect(cluster.held(of: "music", at: 3) == (isOld ? 0 : 1))
+        #expect(cluster.insist(Requests.get("music", Self.song), of: relay).item == nil)
         #expect(cluster.violations == [])
     }
 

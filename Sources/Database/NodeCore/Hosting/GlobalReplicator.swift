@@ -185,7 +185,7 @@ struct GlobalReplicator {
         if batch.extent == .query {
             return self.respondWithChangeCount(to: batch, in: message, on: group, &context)
         }
-        guard !Self.isOutdatedBackfill(batch, context) else { return }
+        guard !group.isOutdatedBackfill(batch) else { return self.rejectBatch(message, &context) }
         var outcome = ReplicationOutcome.appliedChunk(message.chunk)
         if case .following(_, let ordinal) = batch.extent { outcome = .applied(upTo: ordinal) }
         var response = self.makeResponse(outcome, to: batch, in: message, context)
@@ -258,15 +258,6 @@ struct GlobalReplicator {
         let arrival = heldUntil?.since(Instant.zero + NodeLimits.heldBatchTimeout)
         let time = arrival.map { Instant(nanoseconds: $0) } ?? context.turn.now
         return group.hasLeaderLease(context.turn.peers, now: time)
-    }
-
-    /// Returns whether a backfill chunk may hold items whose tombstones were collected on its way.
-    ///
-    /// A frozen node can delay a chunk for any time. If its backfill still runs, it is resent.
-    private static func isOutdatedBackfill(_ batch: ChangeBatch, _ context: NodeContext) -> Bool {
-        guard batch.copiesItems, batch.sentAt > .zero else { return false }
-        let ageMax = max(context.turn.settings.timestampLagMax, RaftGroupTiming.backfillAgeAccepted)
-        return context.turn.now.since(batch.sentAt) > ageMax
     }
 
     /// Answers a query for the number of local changes, if that number is known.

@@ -28,9 +28,7 @@ extension PartitionReplica {
             !self.feed.regions[index].stream.isPaused,
             backfill.inFlight == nil || backfill.retryAt <= turn.now
         else { return }
-        // A replaced leader still has items whose tombstones the region may have collected.
-        let recently = turn.now.since(Instant.zero + RaftGroupTiming.backfillLease)
-        guard self.hasLeaderLease(turn.peers, now: Instant(nanoseconds: recently)) else { return }
+        guard let ledAt = self.latestTimeWithLease(turn) else { return }
         guard self.partition.keepsTombstonesCommitted else {
             // Retried until the log accepts it.
             if let proposal = self.partition.tombstoneProposal {
@@ -57,7 +55,7 @@ extension PartitionReplica {
         backfill.retryAt = turn.now + backfill.timeout
         backfill.inFlight?.isOnLink = true
         self.feed.regions[index].backfill = backfill
-        batch.sentAt = turn.now
+        batch.sentAt = ledAt
         self.emitChangeBatch(
             batch,
             regionIndex: index,
@@ -65,6 +63,18 @@ extension PartitionReplica {
             chunk: backfill.chunk,
             &turn
         )
+    }
+
+    /// Returns a recent time at which this replica certainly led, if there is one.
+    ///
+    /// A chunk carries that time, because a replaced leader still has items whose tombstones the
+    /// region may have collected since.
+    private func latestTimeWithLease(_ turn: EventLoopContext) -> Instant? {
+        if self.hasLeaderLease(turn.peers, now: turn.now) { return turn.now }
+        let nanoseconds = turn.now.since(Instant.zero + RaftGroupTiming.backfillLease)
+        // Zero would mean that the chunk has no time.
+        let recently = Instant(nanoseconds: max(nanoseconds, 1))
+        return self.hasLeaderLease(turn.peers, now: recently) ? recently : nil
     }
 
     private func readBackfillChunk(

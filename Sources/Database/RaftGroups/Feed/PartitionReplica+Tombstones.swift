@@ -1,4 +1,4 @@
-import GlobalReplication
+public import GlobalReplication
 import PartitionStore
 public import Primitives
 
@@ -36,6 +36,7 @@ extension PartitionReplica {
                     return
                 }
                 guard (try? self.propose(proposal, &turn)) != nil else { return }
+                self.tombstonesCollectedAt = turn.now
             }
             self.tombstoneSweep.after = found.next
             if found.next == nil {
@@ -45,6 +46,22 @@ extension PartitionReplica {
         } catch {
             turn.failure = error
         }
+    }
+
+    /// Allows for the collections of former leaders and of parents, whose times are not stored.
+    func assumeTombstonesCollected(until now: Instant) {
+        let hasHeldItems = self.partition.newestTimestamp != .zero
+        if hasHeldItems { self.tombstonesCollectedAt = now }
+    }
+
+    /// Returns whether a backfill chunk may hold an item whose tombstone has been collected.
+    ///
+    /// A frozen node can delay a chunk for any time, and a chunk has no ordinals that show its age.
+    /// A collection waits until no region is backfilling (``localChangeCount(for:_:)``), so a chunk
+    /// that was sent after it is safe. If an earlier one is still needed, its sender repeats it.
+    public func isOutdatedBackfill(_ batch: ChangeBatch) -> Bool {
+        // The last release sends no time.
+        batch.copiesItems && batch.sentAt > .zero && batch.sentAt < self.tombstonesCollectedAt
     }
 
     /// Returns whether the horizon is reached, and queries the regions that have not confirmed it.
