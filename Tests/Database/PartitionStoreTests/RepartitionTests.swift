@@ -119,8 +119,8 @@ import Testing
         }
     }
 
-    @Test("a partition continues 256 shards, and beyond that one shard has no child")
-    func shardLimit() throws {
+    @Test("every shard has a child, however often its partition is split and merged")
+    func manyShards() throws {
         var rig = Rig()
         let opening = rig.partition.makeShardLifecycleProposal(
             .init(StreamID(WallTime(nanoseconds: 1_000_000)), .new),
@@ -130,13 +130,13 @@ import Testing
         )
         rig.append(try #require(opening))
         try rig.settle()
-        for splits in 1...256 {
+        for splits in 1...260 {
             let halves = try #require(KeyRange.whole.split(at: KeyBoundary(UInt64(splits) << 32)))
             let parents = try self.children([halves.lower, halves.upper], of: [rig])
             rig = try self.children([.whole], of: parents)[0]
             let before = parents.reduce(0) { $0 + $1.partition.streams.all[0].subShards.count }
             #expect(before == splits + 1)
-            #expect(rig.partition.streams.open?.subShards.count == min(before, 256))
+            #expect(rig.partition.streams.open?.subShards.count == before)
         }
         try rig.restart()
     }

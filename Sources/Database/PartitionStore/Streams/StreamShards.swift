@@ -51,9 +51,7 @@ extension StreamShard {
         self.images = StreamImages(rawValue: try reader.readU8())
         self.openedAt = try reader.readWallTime()
         let subShards = try reader.readList(StreamSubShard.init(from:))
-        guard (1...StreamSubShard.countMax).contains(subShards.count) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        guard !subShards.isEmpty else { throw DecodingError(offset: reader.offset) }
         self.subShards = subShards
         self.offset = try reader.readVarint()
         self.start = try reader.readVarint()
@@ -182,11 +180,6 @@ public struct StreamShards: Equatable, Sendable {
         index: UInt64
     ) {
         precondition(self.all.isEmpty, "the inherited shard is a child's first shard")
-        var subShards = subShards
-        while subShards.count > StreamSubShard.countMax {
-            let second = subShards.remove(at: 1)
-            subShards[0].keys = subShards[0].keys.joined(with: second.keys) ?? subShards[0].keys
-        }
         let child = StreamShard(
             stream: parent.stream,
             images: parent.images,

@@ -6,8 +6,6 @@ public import Primitives
 /// one parent. Shards therefore never merge: a merged partition continues each parent's sub-shards.
 /// Most shards have a single sub-shard for all keys.
 public struct StreamSubShard: Equatable, Sendable {
-    /// Beyond this count the first two sub-shards merge, keeping only the first one's parent.
-    static let countMax = 256
     /// The time between consecutive sub-shards, whose sortable names have millisecond resolution.
     static let gap: UInt64 = 1_000_000
 
