@@ -286,18 +286,28 @@ def test_the_versions_are_those_installed():
         assert f"\n| {name} | {pinned[package]} " in CLIENTS
 
 
+def run_program(clone, name):
+    language, program, printed = PROGRAMS[name]
+    path = clone.directory / f"main.{language.replace('python', 'py')}"
+    path.write_text(program)
+    done = subprocess.run(
+        [*TOOLS[name], path], env=clone.environment, cwd=clone.directory, capture_output=True,
+        text=True, stdin=subprocess.DEVNULL)
+    assert (done.returncode, done.stdout) == (0, printed), f"{name}: {done.stderr}"
+
+
 def test_the_programs_print_what_the_page_says(clone):
     """In the page's order: first the cluster is started, then the first program makes the table."""
     for command in START.splitlines():
         clone.run(command)
-    for name, tool in TOOLS.items():
-        language, program, printed = PROGRAMS[name]
-        path = clone.directory / f"main.{language.replace('python', 'py')}"
-        path.write_text(program)
-        done = subprocess.run(
-            [*tool, path], env=clone.environment, cwd=clone.directory, capture_output=True,
-            text=True, stdin=subprocess.DEVNULL)
-        assert (done.returncode, done.stdout) == (0, printed), f"{name}: {done.stderr}"
+    run_program(clone, "boto3")
+    run_program(clone, "AWS CLI")
+
+
+@pytest.mark.release
+def test_the_go_program_prints_what_the_page_says(clone):
+    """On the same cluster and table."""
+    run_program(clone, "AWS SDK for Go v2")
 
 
 # The shell
