@@ -94,6 +94,7 @@ void atoll_clock_advance(atoll_clock_page *page, int64_t nanoseconds, bool is_ju
   if (is_jump) {
     ATOLL_STORE(page->real_time_of_jump, real);
     ATOLL_STORE(page->jumps, page->jumps + 1);
+    ATOLL_STORE(page->skipped, page->skipped + nanoseconds);
   }
   ATOLL_STORE(page->advanced, page->advanced + nanoseconds);
 }

@@ -114,6 +114,7 @@ public struct ClockedCommand {
             case ATOLL_ESCAPE_SOCKET_TIMEOUT: .socketTimeout
             case ATOLL_ESCAPE_OUTSIDE_SERVER: .outsideServer(address: detail)
             case ATOLL_ESCAPE_WAKE_SIGNAL: .wakeSignal
+            case ATOLL_ESCAPE_UPTIME: .uptime
             default: .lateMessage
             }
         return VoidRun(cause: .escape(escape, command: command.filter { !$0.isEmpty }))

@@ -11,6 +11,9 @@ public struct SharedClock: @unchecked Sendable {
     /// Whether the controller started this process itself.
     public var isCommand: Bool { atoll_clock_controller(self.page) == getppid() }
 
+    /// The nanoseconds by which the run's processor time has advanced the clock so far.
+    public var workedTime: UInt64 { UInt64(max(0, atoll_clock_worked(self.page))) }
+
     /// Voids the run if the clock ever jumps while a message waits for this thread's event loop.
     ///
     /// No fault may stop the thread's process.

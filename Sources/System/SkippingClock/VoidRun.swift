@@ -32,6 +32,7 @@ public struct VoidRun: Equatable, Sendable {
             case .wakeSignal: "handles or blocks SIGURG, as Go programs do"
             case .kernelTimer: "depends on a kernel timer that the clock cannot move"
             case .socketTimeout: "sets a socket timeout that the kernel keeps in real time"
+            case .uptime: "reads /proc/uptime, which keeps real time"
             case .outsideServer(let address): "connects to a server outside the run (\(address))"
             case .lateMessage: "received a message only after the clock had jumped past it"
             }

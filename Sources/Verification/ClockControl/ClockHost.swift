@@ -23,7 +23,7 @@ public struct PublishedWait: Sendable {
         case forAnyone
         /// Only a thread of the same process, or a signal, can end the wait.
         case forSibling
-        /// The same, on a condition variable that has had no notification during the wait.
+        /// The same, on a condition variable or semaphore without a notification during the wait.
         case forNotification
     }
 
@@ -82,6 +82,7 @@ public enum ClockEscape: Equatable, Sendable {
     case wakeSignal
     case kernelTimer
     case socketTimeout
+    case uptime
     case outsideServer(address: String)
     /// The kernel's own record shows that a jump overtook a message.
     case lateMessage

@@ -185,6 +185,72 @@ print(time.time() - os.stat(sys.argv[1]).st_mtime)
     assert 600 <= result(python(code, tmp_path / "lease")) < 660
 
 
+def test_every_way_to_read_a_clock_shows_the_skipped_time():
+    code = """
+import ctypes
+def call(library, name, *arguments):
+    fields = (ctypes.c_long * 16)()
+    getattr(ctypes.CDLL(library), name)(*arguments, fields)
+    return fields[0]
+def read():
+    # Java 11 takes clock_gettime from librt, as ctypes does here.
+    own = call("librt.so.1", "clock_gettime", time.CLOCK_MONOTONIC)
+    return own, call("libc.so.6", "sysinfo"), os.times().elapsed
+before = read()
+ctypes.CDLL("libc.so.6").sleep(3605)
+print(json.dumps([(after - first) // 10 for first, after in zip(before, read())]))
+"""
+    assert result(python(code)) == [360] * 3
+
+
+def test_a_lookup_of_the_next_function_still_starts_from_its_caller(tmp_path):
+    """Other preloaded libraries depend on that, and so must find the clock's hook."""
+    body = """
+    void *dlsym(void *, const char *);
+    printf("%d", dlsym((void *)-1, "clock_gettime") == dlsym(NULL, "clock_gettime"));"""
+    assert result(on_clock(compile_c(tmp_path, body))) == 1
+
+
+def test_no_jump_overtakes_a_released_lock():
+    """A token goes around threads and processes that wait for semaphores."""
+    code = """
+import multiprocessing
+locks = [threading.Semaphore(0), multiprocessing.Semaphore(0), multiprocessing.Semaphore(0)]
+locks.append(threading.Semaphore(0))
+def relay(index):
+    while locks[index].acquire(True, 60 if index else None):
+        locks[index + 1].release()
+if os.fork() == 0:
+    threading.Thread(target=relay, args=[1]).start()
+    time.sleep(3600)
+for index in (0, 2):
+    threading.Thread(target=relay, args=[index], daemon=True).start()
+start = time.monotonic()
+for _ in range(1000):
+    locks[0].release()
+    locks[3].acquire()
+print(time.monotonic() - start)
+"""
+    with busy_loops(2):
+        assert result(python(code)) < 50
+
+
+def test_a_jump_reads_nothing_about_the_threads_that_stay_asleep():
+    code = """
+def count_reads():
+    with open(f"/proc/{os.getppid()}/io") as file:
+        return int(file.read().split("syscr:")[1].split()[0])
+for _ in range(500):
+    threading.Thread(target=threading.Event().wait, daemon=True).start()
+time.sleep(1)
+before = count_reads()
+for _ in range(200):
+    time.sleep(1)
+print((count_reads() - before) / 200)
+"""
+    assert result(python(code)) < 250
+
+
 def test_a_timer_descriptor_repeats(tmp_path):
     body = """
     int timer = timerfd_create(CLOCK_MONOTONIC, 0);
@@ -236,6 +302,7 @@ ESCAPES = {
         [],
         "depends on a kernel timer",
     ),
+    "uptime": ('fopen("/proc/uptime", "r");', [], "reads /proc/uptime"),
     "signal-handler": ("signal(SIGURG, exit);", [], "handles or blocks SIGURG"),
     "blocked-signal": (
         "syscall(SYS_rt_sigprocmask, SIG_BLOCK, &(long){-1}, NULL, 8);"

@@ -33,6 +33,9 @@ static inline int32_t atoll_clock_timer_count(const atoll_clock_page *page) {
 static inline int64_t atoll_clock_now(const atoll_clock_page *page, int64_t real) {
   return atoll_clock_drift(page, real) + page->advanced;
 }
+static inline int64_t atoll_clock_worked(const atoll_clock_page *page) {
+  return ATOLL_LOAD(page->advanced) - ATOLL_LOAD(page->skipped);
+}
 static inline int32_t atoll_clock_controller(const atoll_clock_page *page) {
   return page->controller;
 }

@@ -34,6 +34,7 @@ enum {
   ATOLL_ESCAPE_OUTSIDE_SERVER,
   ATOLL_ESCAPE_WAKE_SIGNAL,
   ATOLL_ESCAPE_LATE_MESSAGE,
+  ATOLL_ESCAPE_UPTIME,
 };
 
 // All times are nanoseconds of virtual monotonic time, unless their names say otherwise.
@@ -44,7 +45,8 @@ typedef struct {
   uint64_t image;
   // The number of waits that the thread has begun.
   uint32_t number;
-  // For a condition variable: its entry in `notifications`, and that entry's value at the start.
+  // For a condition variable or semaphore: its entry in `notifications`, and that entry's value
+  // at the start.
   uint32_t notifications;
   uint16_t condition;
   uint8_t kind;
@@ -74,7 +76,8 @@ typedef struct {
 
 typedef struct {
   int64_t real_origin, wall_minus_monotonic, advanced;
-  int64_t jumps, real_time_of_jump;
+  // `skipped` is the part of `advanced` that the jumps account for.
+  int64_t jumps, skipped, real_time_of_jump;
   // Counts the waits that have begun.
   int64_t activity;
   int32_t controller, is_controller_asleep, timer_count, state;
@@ -84,7 +87,7 @@ typedef struct {
   char leftovers[ATOLL_CLOCK_LEFTOVER_BYTES];
   // The process that last listened on each TCP port, or 0.
   int32_t listeners[65536];
-  // Counts the notifications of condition variables, by a hash of their addresses.
+  // Counts the notifications of condition variables and semaphores, by a hash of their addresses.
   uint32_t notifications[65536];
   atoll_clock_timer timers[ATOLL_CLOCK_TIMERS];
   // The value of `advanced` at past real times, from which the library corrects file times.

@@ -3,7 +3,9 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/sysinfo.h>
 #include <sys/time.h>
+#include <sys/times.h>
 
 int64_t atoll_real_time(void) {
   struct timespec time;
@@ -54,6 +56,18 @@ time_t HOOK(time)(time_t *result) {
 
 int HOOK(timespec_get)(struct timespec *time, int base) {
   return base == TIME_UTC && !clock_gettime(CLOCK_REALTIME, time) ? base : 0;
+}
+
+clock_t HOOK(times)(struct tms *usage) {
+  clock_t ticks = REAL(times)(usage);
+  // The origin is arbitrary, and Linux reports 100 ticks a second on every supported machine.
+  return ON_CLOCK ? atoll_now() / (SECOND / 100) : ticks;
+}
+
+int HOOK(sysinfo)(struct sysinfo *facts) {
+  int result = REAL(sysinfo)(facts);
+  if (result == 0 && ON_CLOCK) facts->uptime = atoll_now() / SECOND;
+  return result;
 }
 
 // MARK: File times

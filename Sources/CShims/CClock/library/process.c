@@ -9,6 +9,9 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/sysinfo.h>
+#include <sys/time.h>
+#include <sys/times.h>
 
 // pthread_atfork needs the startup files, which would tie the library to one version of glibc.
 extern int __register_atfork(void (*prepare)(void), void (*parent)(void), void (*child)(void),
@@ -102,6 +105,9 @@ long HOOK(syscall)(long number, ...) {
     if (number == SYS_futex && (operation == FUTEX_WAIT || operation == FUTEX_WAIT_BITSET))
       return atoll_wait_on_futex(a);
     if (number == SYS_clock_gettime) return clock_gettime(a[0], (struct timespec *)a[1]);
+    if (number == SYS_gettimeofday) return gettimeofday((struct timeval *)a[0], (void *)a[1]);
+    if (number == SYS_times) return times((struct tms *)a[0]);
+    if (number == SYS_sysinfo) return sysinfo((struct sysinfo *)a[0]);
     // The kernel would do a ring's work while the process looks idle. Runtimes do without it.
     if (number == SYS_io_uring_setup) return errno = ENOSYS, -1;
     if (number == SYS_timerfd_settime || number == SYS_timer_settime || number == SYS_setitimer)

@@ -237,12 +237,13 @@ int HOOK(pthread_condattr_setpshared)(pthread_condattr_t *attributes, int sharin
   return REAL(pthread_condattr_setpshared)(attributes, sharing);
 }
 
-static uint16_t hash_condition(const pthread_cond_t *condition) {
+static uint16_t hash_condition(const void *condition) {
   return (uintptr_t)condition * 0x9E3779B97F4A7C15 >> 48;
 }
 
-// The controller need not look at the threads of a condition variable without notifications.
-static void count_notification(const pthread_cond_t *condition) {
+// The controller need not look at the threads of a condition variable or a semaphore without
+// notifications.
+static void count_notification(const void *condition) {
   if (ON_CLOCK)
     __atomic_add_fetch(&atoll_page->notifications[hash_condition(condition)], 1, __ATOMIC_SEQ_CST);
 }
@@ -259,12 +260,16 @@ int HOOK(pthread_cond_broadcast)(pthread_cond_t *condition) {
   return result;
 }
 
-static int wait_on_condition(pthread_cond_t *condition, pthread_mutex_t *mutex, int64_t deadline) {
+// Notes what the thread is about to wait for, and returns the kind of that wait.
+static int watch_notifications(const void *condition, bool is_shared) {
   find_own_entry();
   own->condition = hash_condition(condition);
   own->notifications = ATOLL_LOAD(atoll_page->notifications[own->condition]);
-  int kind = has_shared_conditions ? ATOLL_WAITING_FOR_ANYONE : ATOLL_WAITING_FOR_NOTIFICATION;
-  begin_wait(deadline, kind, true);
+  return is_shared ? ATOLL_WAITING_FOR_ANYONE : ATOLL_WAITING_FOR_NOTIFICATION;
+}
+
+static int wait_on_condition(pthread_cond_t *condition, pthread_mutex_t *mutex, int64_t deadline) {
+  begin_wait(deadline, watch_notifications(condition, has_shared_conditions), true);
   int result = REAL_VERSION(pthread_cond_timedwait, "GLIBC_2.3.2")(condition, mutex, &lock_timeout);
   end_wait();
   // Waiting again could miss a notification, and POSIX allows an early return.
@@ -290,9 +295,32 @@ int HOOK(pthread_cond_clockwait)(pthread_cond_t *condition, pthread_mutex_t *mut
   return wait_on_condition(condition, mutex, atoll_deadline_at(time));
 }
 
+// Since glibc 2.21, the word behind a semaphore's value is 0 unless processes share it.
+static int watch_semaphore(const sem_t *semaphore) {
+  int sharing;
+  memcpy(&sharing, (const char *)semaphore + sizeof(uint64_t), sizeof sharing);
+  return watch_notifications(semaphore, sharing != 0);
+}
+
+int HOOK(sem_post)(sem_t *semaphore) {
+  int result = REAL(sem_post)(semaphore);
+  count_notification(semaphore);
+  return result;
+}
+
+// Python's locks are semaphores. A timed wait would not restart after a signal, as this one does.
+int HOOK(sem_wait)(sem_t *semaphore) {
+  if (!ON_CLOCK) return REAL(sem_wait)(semaphore);
+  if (sem_trywait(semaphore) == 0) return 0;
+  begin_wait(NEVER, watch_semaphore(semaphore), false);
+  int result = REAL(sem_wait)(semaphore);
+  end_wait();
+  return result;
+}
+
 static int wait_on_semaphore(sem_t *semaphore, int64_t deadline) {
   if (sem_trywait(semaphore) == 0) return 0;
-  return zero_as_timeout(WAIT(deadline, ATOLL_WAITING_FOR_ANYONE, true,
+  return zero_as_timeout(WAIT(deadline, watch_semaphore(semaphore), true,
                               timeout_as_zero(REAL(sem_timedwait)(semaphore, &lock_timeout),
                                               ETIMEDOUT)));
 }
