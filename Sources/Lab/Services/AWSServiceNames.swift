@@ -4,7 +4,7 @@
 /// signing name, such as `events`, so that is the name in Atoll's messages.
 public enum AWSServiceNames {
     /// Returns the endpoint variables of the services that have this name; empty if none has.
-    static func variables(for name: String) -> [String] {
+    public static func variables(for name: String) -> [String] {
         self.variablesByName[VariableText.endpointName(of: name)] ?? []
     }
 

@@ -8,6 +8,8 @@ import Primitives
 @MainLoop final class ApplicationRegistration {
     /// The first failure that lasted, if any.
     private(set) var problem: String?
+    /// The messages with which the callers' roles denied requests, by the callers' names.
+    private(set) var denials: [String: [String]] = [:]
     private let cluster: TestClusterHandle
     private let run = String(UInt64.random(in: 1 ... .max), radix: 36)
     private var callers: [GatewayAPI.Caller] = []
@@ -52,11 +54,11 @@ import Primitives
     }
 
     /// Returns the port of an endpoint whose requests the history records as `name@region`.
-    func openEndpoint(for name: String, in region: String, tableRegions: [String: [String]])
+    func openEndpoint(for name: String, in region: String, role: GatewayAPI.CallerRole?)
         async throws(ClusterError) -> UInt16
     {
         var caller = GatewayAPI.Caller()
-        caller.tableRegions = tableRegions.isEmpty ? nil : tableRegions
+        caller.role = role
         (caller.run, caller.service, caller.region) = (self.run, name, region)
         let port = try await self.open(caller)
         caller.port = port
@@ -72,6 +74,10 @@ import Primitives
         // A request in flight would renew them.
         await self.loop.wait(atMost: Self.timeout) { self.taskCount == 0 }
         _ = try? await self.sync(.init { $0.stopped = true })
+        // The responses have the last denials.
+        for caller in self.callers where caller.role != nil {
+            guard (try? await self.open(caller)) != nil else { break }
+        }
         _ = try? await self.cluster.callControlAPI(
             GatewayAPI.closeCallers,
             .init { $0.run = self.run },
@@ -116,11 +122,16 @@ import Primitives
     }
 
     private func open(_ caller: GatewayAPI.Caller) async throws(ClusterError) -> UInt16 {
-        try await self.cluster.callControlAPI(
+        let response = try await self.cluster.callControlAPI(
             GatewayAPI.openCaller,
             caller,
             port: self.cluster.state.gatewayPort,
             timeoutMilliseconds: ApplicationStatus.leaseMilliseconds
-        ).port
+        )
+        // A gateway that has restarted knows no earlier denials.
+        if let denials = response.denials, !denials.isEmpty {
+            self.denials["\(caller.service)@\(caller.region)"] = denials
+        }
+        return response.port
     }
 }

@@ -1,5 +1,5 @@
 public import CommandKit
-import ControlAPI
+public import ControlAPI
 import EventLoop
 public import LabKit
 import OperatingSystem
@@ -99,12 +99,15 @@ public import Topology
     public func openEndpoint(
         for name: String,
         in region: String,
-        tableRegions: [String: [String]] = [:]
+        role: GatewayAPI.CallerRole? = nil
     ) async throws(ClusterError)
         -> UInt16
     {
-        try await self.registration.openEndpoint(for: name, in: region, tableRegions: tableRegions)
+        try await self.registration.openEndpoint(for: name, in: region, role: role)
     }
+
+    /// The messages with which the roles of endpoints denied requests, by the endpoints' names.
+    public var denials: [String: [String]] { self.registration.denials }
 
     // MARK: Starting
 
@@ -211,6 +214,13 @@ public import Topology
             }
         }
         variables.merge(self.providerVariables(in: region)) { $1 }
+        // The ARNs that a template builds must name the emulator's resources.
+        let hasTemplates = self.copies.contains {
+            if case .template = $0.settings.functions?.source { true } else { false }
+        }
+        if hasTemplates, !copy.settings.provides.isEmpty {
+            variables["MOTO_ACCOUNT_ID"] = EmulatedAccount.id
+        }
         variables.merge(self.regionalVariables.compactMapValues { $0[region] }) { $1 }
         for other in self.copies where other.outcome.region == region {
             variables[VariableText.urlName(other.outcome.service)] = other.url

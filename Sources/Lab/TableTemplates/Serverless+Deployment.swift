@@ -20,10 +20,10 @@ extension TableFileReader {
 
     /// Returns the whole template, its stack, and the settings that have no translation.
     mutating func translateServerless(_ root: YAMLNode, in region: String)
-        -> (template: YAMLNode, stack: CloudFormationStack, omissions: [String])
+        -> (template: YAMLNode, stack: CloudFormationStack, untranslated: [UnappliedSetting])
     {
         let stack = self.openServerless(root, deployedIn: region)
-        var translator = ServerlessTranslator(root: root, evaluator: self.functions)
+        var translator = ServerlessTranslator(root: root, at: self.path, evaluator: self.functions)
         do { try translator.translate() } catch {
             self.reportError(at: error.position, error.message)
         }
@@ -48,12 +48,14 @@ extension TableFileReader {
         let ids = Set(typed.map(\.key))
         for entry in entries + (merged["extensions"]?.entries ?? []) where !ids.contains(entry.key)
         {
-            translator.omit("the changes to \(entry.key)")
+            // The framework gives each function a log group.
+            guard !entry.key.hasSuffix("LogGroup") else { continue }
+            translator.omit(["resources", entry.key], line: entry.line)
         }
         let sections =
             root.makeMapping(members: ["Resources": root.makeMapping(entries: typed)]).entries
             + merged.entries.filter { $0.key != "Resources" }
-        return (root.makeMapping(entries: sections), stack, translator.omissions)
+        return (root.makeMapping(entries: sections), stack, translator.untranslated)
     }
 }
 

@@ -13,6 +13,8 @@ struct ServerlessConfig {
     var region: String?
     /// The options and parameters that a variable needed, but that have no value.
     var missingParameters: Set<String> = []
+    /// The line of each variable that only AWS can resolve, and whose fallback took its place.
+    var assumedVariables: [String: Int] = [:]
     /// The files that were included, by path.
     var files: [String: YAMLNode] = [:]
     /// The variables of the `.env` files, not yet expanded.
@@ -207,8 +209,10 @@ extension TemplateEvaluator {
         at node: YAMLNode,
         _ nesting: Int
     ) throws(EvaluationError) -> YAMLNode? {
-        var name: String?
+        var (name, remote) = (String?.none, String?.none)
         for written in sources {
+            // The framework asks AWS before it takes the next source.
+            if let remote { self.service?.assumedVariables[remote] = node.line }
             if written == "null" { return nil }
             try self.consumeExpansionBudget(32 + written.utf8.count, at: node)
             let value = try self.expandVariables(node.makeScalar(written), nesting: nesting + 1)
@@ -224,6 +228,8 @@ extension TemplateEvaluator {
             }
             name = name ?? source
             if let value = try self.lookUpVariableSource(source, at: node) { return value }
+            let kind = source.prefix { $0 != ":" && $0 != "(" }
+            if ["ssm", "cf", "s3"].contains(kind) { remote = source }
         }
         let missing = name ?? sources[0]
         let kind = missing.prefix { $0 != ":" && $0 != "(" }
@@ -277,13 +283,15 @@ extension TemplateEvaluator {
         case "sls" where name == "stage": return try evaluate("${opt:stage, self:provider.stage}")
         case "aws" where name == "accountId":
             return self.pseudoParameters["AWS::AccountId"].map { node.makeScalar($0) }
+        case "aws" where name == "partition":
+            return self.pseudoParameters["AWS::Partition"].map { node.makeScalar($0) }
         case "aws" where name == "region":
             let region = self.lookUpOverride("AWS::Region") ?? self.pseudoParameters["AWS::Region"]
             return region.map { node.makeScalar($0) }
         case "param":
             if let text = self.lookUpOverride(name) { return node.makeScalar(text) }
             for stage in [try evaluate("${sls:stage}")?.text ?? "", "default"] {
-                for path in ["params.\(stage).\(name)", "stages.\(stage).params.\(name)"] {
+                for path in ["stages.\(stage).params.\(name)", "params.\(stage).\(name)"] {
                     if let value = try self.resolvePath(path, in: root) { return value }
                 }
             }

@@ -96,7 +96,10 @@ extension ServerlessTranslator {
             throw EvaluationError(node, "the \(kind) event needs an arn")
         }
         let names = names.merging(Self.batchSettings) { $1 }
-        let known = names.keys + ["functionResponseType", "filterPatterns", "maximumConcurrency"]
+        let known =
+            names.keys + [
+                "functionResponseType", "filterPatterns", "maximumConcurrency", "destinations",
+            ]
         self.omitKeys(of: node, except: known, as: kind + ".")
         var filters: [YAMLNode] = []
         for pattern in try self.require(node["filterPatterns"])?.elements ?? [] {
@@ -107,6 +110,9 @@ extension ServerlessTranslator {
             "FunctionResponseTypes": node["functionResponseType"].map { node.makeSequence([$0]) },
             "ScalingConfig": node["maximumConcurrency"].map {
                 node.makeMapping(members: ["MaximumConcurrency": $0])
+            },
+            "DestinationConfig": node["destinations"]?["onFailure"].map {
+                $0.makeMapping(members: ["OnFailure": Self.translateDestination($0)])
             },
             "FilterCriteria": filters.isEmpty
                 ? nil : node.makeMapping(members: ["Filters": node.makeSequence(filters)]),
@@ -124,7 +130,7 @@ extension ServerlessTranslator {
     /// Returns the name in a text, if the framework creates a resource for it; nil for an ARN.
     ///
     /// A variable that has no value yet refers to another resource, or to another stack.
-    private static func nameToCreate(_ node: YAMLNode?) -> String? {
+    static func nameToCreate(_ node: YAMLNode?) -> String? {
         node?.text.flatMap { $0.hasPrefix("arn:") || $0.contains("$") ? nil : $0 }
     }
 

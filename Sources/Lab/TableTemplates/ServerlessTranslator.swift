@@ -3,20 +3,20 @@ import YAML
 /// Translates the functions and layers of `serverless.yml` into SAM resources.
 ///
 /// Resources get the logical IDs that the Serverless Framework gives them, and the positions of
-/// their source. Every setting without a translation is listed in `omissions`.
+/// their source. Every setting without a translation is listed in `untranslated`.
 struct ServerlessTranslator {
     typealias EvaluationError = TemplateEvaluator.EvaluationError
 
     var evaluator: TemplateEvaluator
     private(set) var resources: [YAMLEntry] = []
-    private(set) var omissions: [String] = []
+    private(set) var untranslated: [UnappliedSetting] = []
     /// The `provider` section, with its variables expanded.
     private(set) var provider: YAMLNode
     /// The authorizers of each API that has a route, by the API's logical ID.
     var apis: [String: [YAMLEntry]] = [:]
-    private let root: YAMLNode
+    let root: YAMLNode
+    private let path: String
     private var resourceIDs: Set<String> = []
-    private var omitted: Set<String> = []
 
     private static let sections = [
         "service", "frameworkVersion", "provider", "functions", "layers", "resources", "package",
@@ -24,16 +24,16 @@ struct ServerlessTranslator {
     ]
     private static let providerKeys = [
         "name", "stage", "region", "stackName", "runtime", "timeout", "memorySize", "environment",
-        "layers", "apiGateway", "httpApi",
+        "layers", "apiGateway", "httpApi", "iam", "iamRoleStatements", "iamManagedPolicies", "role",
     ]
     private static let functionKeys = [
         "name", "description", "handler", "image", "runtime", "timeout", "memorySize", "layers",
         "environment", "reservedConcurrency", "package", "condition", "events", "url", "httpApi",
-        "maximumRetryAttempts", "maximumEventAge", "destinations",
+        "maximumRetryAttempts", "maximumEventAge", "destinations", "onError", "role",
     ]
 
-    init(root: YAMLNode, evaluator: TemplateEvaluator) {
-        (self.root, self.evaluator) = (root, evaluator)
+    init(root: YAMLNode, at path: String, evaluator: TemplateEvaluator) {
+        (self.root, self.path, self.evaluator) = (root, path, evaluator)
         self.provider = root.makeMapping(entries: [])
     }
 
@@ -42,7 +42,7 @@ struct ServerlessTranslator {
         let plugins = self.root["plugins"].map { self.evaluator.expandKnownVariables(in: $0) }
         let modules = (plugins?["modules"] ?? plugins).map { $0.text == nil ? $0.elements : [$0] }
         for plugin in modules ?? [] where !plugin.isNull {
-            self.omit("the plugin \(plugin.text ?? "on line \(plugin.line)")")
+            self.omit(["plugins", plugin.text ?? "unknown"], line: plugin.line)
         }
         self.omitKeys(of: self.root, except: Self.sections, as: "")
         self.omitKeys(of: self.provider, except: Self.providerKeys, as: "provider.")
@@ -79,7 +79,8 @@ struct ServerlessTranslator {
             function.nonEmptyMember(name) ?? provider.nonEmptyMember(name)
                 ?? text.map(key.makeScalar)
         }
-        self.omitKeys(of: function, except: Self.functionKeys, as: "functions.*.")
+        let known = Self.functionKeys + self.ownRoleKeys
+        self.omitKeys(of: function, except: known, as: "functions.\(entry.key).")
         let package = try self.requireMapping(function["package"], "package")
         self.omitKeys(of: package, except: ["artifact", "individually"], as: "package.")
         // A later variable replaces an earlier one of the same name.
@@ -90,6 +91,7 @@ struct ServerlessTranslator {
         let events = try self.translateEvents(of: function)
         let url = try self.translateURL(function["url"])
         let retries = try self.translateRetries(of: function)
+        let (id, deadLetters) = (Self.makeFunctionID(entry.key), function["onError"])
         let properties = key.makeMapping(members: [
             "FunctionName": function["name"]
                 ?? key.makeScalar("${self:service}-${sls:stage}-\(entry.key)"),
@@ -105,9 +107,9 @@ struct ServerlessTranslator {
                 "Variables": key.makeMapping(entries: variables)
             ]),
             "Events": key.makeMapping(entries: events), "FunctionUrlConfig": url,
-            "EventInvokeConfig": retries,
+            "EventInvokeConfig": retries, "Role": try self.translateRole(of: function, id: id),
+            "DeadLetterQueue": deadLetters?.makeMapping(members: ["TargetArn": deadLetters]),
         ])
-        let id = Self.makeLogicalID(entry.key) + "LambdaFunction"
         guard !self.resourceIDs.contains(id) else {
             throw EvaluationError(key, "two functions have the logical ID \(id); rename one")
         }
@@ -121,9 +123,7 @@ struct ServerlessTranslator {
     {
         let destinations = try self.requireMapping(function["destinations"], "destinations")
         func destination(_ key: String) -> YAMLNode? {
-            destinations?.nonEmptyMember(key).map {
-                $0.makeMapping(members: ["Destination": $0["arn"] ?? $0])
-            }
+            destinations?.nonEmptyMember(key).map(Self.translateDestination)
         }
         return function.makeMapping(members: [
             "MaximumRetryAttempts": function["maximumRetryAttempts"],
@@ -134,7 +134,19 @@ struct ServerlessTranslator {
         ])
     }
 
+    /// Translates an ARN, a mapping with one, or the name of another function of the file.
+    static func translateDestination(_ node: YAMLNode) -> YAMLNode {
+        let function = Self.nameToCreate(node).map { name in
+            node.makeMapping(members: ["Ref": node.makeScalar(Self.makeFunctionID(name) + ".Arn")])
+        }
+        return node.makeMapping(members: ["Destination": function ?? node["arn"] ?? node])
+    }
+
     // MARK: Helpers
+
+    private static func makeFunctionID(_ name: String) -> String {
+        Self.makeLogicalID(name) + "LambdaFunction"
+    }
 
     /// Returns a name as the Serverless Framework spells it in a logical ID.
     static func makeLogicalID(_ name: String) -> String {
@@ -158,13 +170,16 @@ struct ServerlessTranslator {
         )
     }
 
-    mutating func omit(_ part: String) {
-        if self.omitted.insert(part).inserted { self.omissions.append(part) }
+    /// Lists a setting that has no translation, unless it is harmless.
+    mutating func omit(_ keys: [String], line: Int) {
+        guard !HarmlessSettings.contains(keys, of: HarmlessSettings.serverlessType) else { return }
+        self.untranslated.append(.init(keys.joined(separator: "."), in: self.path, line: line))
     }
 
     mutating func omitKeys(of node: YAMLNode?, except known: [String], as prefix: String) {
-        for entry in node?.entries ?? [] where !known.contains(entry.key) {
-            self.omit("the setting \(prefix)\(entry.key)")
+        let parents = prefix.split(separator: ".").map(String.init)
+        for entry in node?.entries ?? [] where !known.contains(entry.key) && !entry.value.isNull {
+            self.omit(parents + [entry.key], line: entry.line)
         }
     }
 

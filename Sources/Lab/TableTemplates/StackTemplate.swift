@@ -16,12 +16,12 @@ public struct StackTemplate {
     public let root: YAMLNode
     /// The resources whose conditions hold in the region.
     public private(set) var resources: [YAMLEntry] = []
-    /// The parts of the file that `root` does not describe, as noun phrases.
+    /// The parts of the file that `root` does not describe and no run uses, as noun phrases.
     public private(set) var omissions: [String] = []
+    /// The other parts of the file that `root` does not describe.
+    private var untranslated: [UnappliedSetting] = []
     /// The other regions in which the file has resources.
     public private(set) var otherRegions: Set<String> = []
-    /// The only regions in which a function's role allows a table, by logical ID and table.
-    public private(set) var tableRegions: [String: [String: [String]]] = [:]
     private var evaluator: TemplateEvaluator
 
     /// Opens a template, or the stacks of a `cdk.out` folder that can be in the region.
@@ -54,7 +54,7 @@ public struct StackTemplate {
         var (root, stack) = (try Self.parseDocument(at: stack.path), stack)
         let region = settings.regions[0]
         if TableFileReader.isServerless(root) {
-            (root, stack, self.omissions) = reader.translateServerless(root, in: region)
+            (root, stack, self.untranslated) = reader.translateServerless(root, in: region)
         } else if TerraformFile.isFormat(of: root) {
             var plan = TerraformStack(
                 root,
@@ -64,7 +64,7 @@ public struct StackTemplate {
             )
             root = try plan.translate(path: stack.path)
             (self.omissions, self.otherRegions) = (plan.omissions, plan.otherRegions)
-            self.tableRegions = plan.tableRegions
+            self.untranslated = plan.untranslated
             reader.functions.unknownValues = plan.unknownValues
         } else {
             self.omissions =
@@ -75,6 +75,18 @@ public struct StackTemplate {
         self.resources = declared.filter { reader.isConditionMet($0) }
         self.evaluator = reader.functions
         if let error = reader.errors.first { throw error }
+    }
+
+    /// The settings that no resource shows, including the variables evaluated so far by a fallback.
+    public var otherUnappliedSettings: [UnappliedSetting] {
+        let assumed = self.evaluator.service?.assumedVariables ?? [:]
+        return self.untranslated
+            + assumed.map { name, line in
+                let reason =
+                    "only AWS has its value, so Atoll took the fallback; "
+                    + self.evaluator.missingValueHint(name)
+                return UnappliedSetting(name, in: self.path, line: line, reason: reason)
+            }
     }
 
     /// Parses a JSON or YAML file that may contain intrinsic functions.
@@ -107,11 +119,15 @@ public struct StackTemplate {
     }
 
     /// Evaluates a text but not its dynamic references, whose names may come from functions.
-    public mutating func textWithDynamicReferences(of node: YAMLNode) throws(ValueError) -> String?
-    {
+    mutating func textWithDynamicReferences(of node: YAMLNode) throws(ValueError) -> String? {
         self.evaluator.keepsDynamicReferences = true
         defer { self.evaluator.keepsDynamicReferences = false }
         return try self.text(of: node)
+    }
+
+    /// Returns the value of a resource's attribute, such as `Queue.Arn`, if it is known here.
+    public mutating func findAttribute(_ name: String) -> String? {
+        try? self.text(of: self.root.makeMapping(members: ["Ref": self.root.makeScalar(name)]))
     }
 
     /// Returns the value of `Ref` for a resource.

@@ -13,6 +13,8 @@ public struct TableDefinitionFile: Sendable {
     public var notes: [String] = []
     /// A sentence for each table that may not be the one that its user expects.
     public var warnings: [String] = []
+    /// The tables' settings that are ignored although they can change a verdict.
+    public var unappliedSettings: [UnappliedSetting] = []
     /// The regions in the files that ``Settings/fallbackRegion`` has replaced.
     public var replacedRegions: Set<String> = []
     /// The names for which `--parameter` can give a value.
@@ -107,6 +109,7 @@ public struct TableDefinitionFile: Sendable {
                 empty.append(InputError(stack.path, reader.emptyReason, hint: ""))
             }
             result.replacedRegions.formUnion(reader.replacedRegions)
+            result.unappliedSettings += reader.unappliedSettings
             result.notes += reader.notes.filter { !result.notes.suffix(200).contains($0) }
             result.parameterNames.formUnion(
                 reader.functions.parameterNames.union(stack.parentNames)

@@ -116,6 +116,7 @@ extension TableFileReader {
         for note in builder.notes { self.addNote(note) }
         for member in builder.ignored { self.recordIgnoredMember(member) }
         description.ignoredMembers = self.ignoredMembers
+        if self.isTemplate { self.recordUnappliedSettings(ofTable: name, at: node) }
         self.readConsistency(table, into: &description, at: node)
         let bytes = description.request.serialized()
         do throws(ServiceError) {

@@ -48,6 +48,7 @@ extension TableFileReader {
     }
 
     mutating func readTemplate(_ template: YAMLNode, _ stack: CloudFormationStack) {
+        self.isTemplate = true
         let template = self.expandIncludes(in: template, of: self.path)
         let resources = self.registerTemplate(template, stack)
         (self.stackRegion, self.deployedRegion) = (stack.region, stack.deployedTables?.region)

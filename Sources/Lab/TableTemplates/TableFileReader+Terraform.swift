@@ -6,6 +6,7 @@ extension TableFileReader {
     private typealias Resource = TerraformFile.Resource
 
     mutating func readTerraform(_ root: YAMLNode) {
+        self.isTemplate = true
         let file = TerraformFile(root)
         let resolver =
             TerraformResolver(file, at: self.path, region: "", overrides: self.functions.overrides)
@@ -95,6 +96,12 @@ extension TableFileReader {
         {
             self.recordIgnoredMember(block)
             self.reportRemoteItems(at: values, "\(block) of \(address)")
+        }
+        for setting in resolver.file.findSettings(of: resource)
+        where !TerraformStack.tableAttributes.contains(setting.key)
+            && !HarmlessSettings.contains([setting.key], of: HarmlessSettings.tableType)
+        {
+            self.recordIgnoredMember(setting.key)
         }
         let listsHome = parts.contains { $0.type == "aws_dynamodb_global_table" }
         if let home = home

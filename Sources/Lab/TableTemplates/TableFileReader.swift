@@ -40,6 +40,9 @@ struct TableFileReader {
     var regionPositions: [String: TextPosition] = [:]
     /// The ignored members of the current table.
     var ignoredMembers: [String] = []
+    /// Whether the file is deployed, so that each of its members is a setting.
+    var isTemplate = false
+    var unappliedSettings: [UnappliedSetting] = []
     /// Whether the current table has had no error.
     var isValid = true
     /// The errors inside an optional value, or nil outside of one.
@@ -163,6 +166,20 @@ struct TableFileReader {
         guard self.ignoredMembers.count <= Self.notesMax, !self.ignoredMembers.contains(member)
         else { return }
         self.ignoredMembers.append(self.ignoredMembers.count < Self.notesMax ? member : "and more")
+    }
+
+    /// Records the ignored members of the current table that can change a verdict.
+    mutating func recordUnappliedSettings(ofTable name: String, at node: YAMLNode) {
+        func findLine(of key: String, in node: YAMLNode) -> Int? {
+            node.entries.first { $0.key == key }?.line
+                ?? (node.elements + node.entries.map(\.value)).lazy
+                .compactMap { findLine(of: key, in: $0) }.first
+        }
+        for member in self.ignoredMembers
+        where !HarmlessSettings.contains([member], of: HarmlessSettings.tableType) {
+            let line = findLine(of: member, in: node) ?? node.line
+            self.unappliedSettings.append(.init("\(name).\(member)", in: self.path, line: line))
+        }
     }
 
     /// The error that stops the command, or nil if the file is valid.

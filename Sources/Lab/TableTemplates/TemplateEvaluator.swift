@@ -382,7 +382,7 @@ struct TemplateEvaluator {
 
 extension YAMLNode {
     /// The function call that this node is: a mapping whose only key names a function.
-    fileprivate var call: YAMLEntry? {
+    var call: YAMLEntry? {
         guard self.entries.count == 1, let entry = self.entries.first else { return nil }
         // An IAM policy has a `Condition` too, but that is a mapping.
         let isReference = entry.key == "Ref" || entry.key == "Condition" && entry.value.text != nil

@@ -67,8 +67,10 @@ struct TerraformFile {
         // A state file has a resource's module and its instances' keys apart from its name.
         let prefix = (resource["module"]?.text.map { $0 + "." } ?? "") + (isData ? "data." : "")
         let instances = (resource["instances"]?.elements ?? []).filter { $0["deposed"] == nil }
+        // A plan omits `values` if none of them is known.
+        let none = resource["instances"] == nil ? resource.makeMapping(entries: []) : nil
         let all =
-            resource["values"].map { [(address, $0)] }
+            (resource["values"] ?? none).map { [(address, $0)] }
             ?? instances.compactMap { instance in
                 let key = instance["index_key"]?.text.map {
                     Int($0) == nil ? "[\"\($0)\"]" : "[\($0)]"

@@ -92,6 +92,11 @@ extension TerraformResolver {
         case (.null, let other), (let other, .null):
             // An attribute that only AWS knows can be null.
             return other.text != nil && self.knownText(other) == nil ? nil : false
+        case (.literal(let left), .literal(let right)):
+            return left == right || Double(left).map { $0 == Double(right) } == true
+        // Equality converts no types.
+        case (.literal, .text), (.text, .literal):
+            return self.knownText(left) != nil && self.knownText(right) != nil ? false : nil
         default:
             guard let left = self.knownText(left), let right = self.knownText(right) else {
                 return nil
@@ -112,11 +117,33 @@ extension TerraformResolver {
         }
     }
 
+    /// Computes with whole numbers; a fraction or an overflow yields nil.
+    private func callArithmetic(_ name: String, _ arguments: [Value]) -> String? {
+        let numbers = arguments.compactMap { $0.text.flatMap { Int32($0) }.map(Int.init) }
+        guard arguments.count == 2, numbers.count == 2 else { return nil }
+        let (left, right) = (numbers[0], numbers[1])
+        switch name {
+        case "+": return String(left + right)
+        case "-": return String(left - right)
+        case "*": return String(left * right)
+        case "/": return right != 0 && left.isMultiple(of: right) ? String(left / right) : nil
+        case "%": return right != 0 ? String(left % right) : nil
+        case "<": return String(left < right)
+        case "<=": return String(left <= right)
+        case ">": return String(left > right)
+        case ">=": return String(left >= right)
+        default: return nil
+        }
+    }
+
     private func callTextFunction(_ name: String, _ arguments: [Value]) -> String? {
         guard let first = self.knownText(arguments[0]) else { return nil }
         switch (name, arguments.last, arguments.count) {
         case ("upper", _, 1): return first.uppercased()
         case ("lower", _, 1): return first.lowercased()
+        case ("trimprefix", .text(let prefix), 2): return String(first.trimmingPrefix(prefix))
+        case ("trimsuffix", .text(let suffix), 2):
+            return String(first.dropLast(first.hasSuffix(suffix) ? suffix.count : 0))
         case ("replace", .text(let new), 3):
             // Slashes enclose a regular expression.
             guard let old = self.knownText(arguments[1]), !old.isEmpty,
@@ -145,9 +172,12 @@ extension TerraformResolver {
     func call(_ name: String, _ arguments: [Value], in scope: Scope) -> Value {
         guard let first = arguments.first else { return .unknown }
         if let flag = self.callOperator(name, arguments) { return .literal(String(flag)) }
+        if let result = self.callArithmetic(name, arguments) { return .literal(result) }
         if let text = self.callTextFunction(name, arguments) { return .text(text) }
         switch (name, first, arguments.count) {
         case ("?", _, 3): return first.bool.map { arguments[$0 ? 1 : 2] } ?? .unknown
+        case ("length", .list(let elements), 1): return .literal(String(elements.count))
+        case ("length", .map(let members), 1): return .literal(String(members.count))
         case ("toset", .list, 1): return Self.sortingSet(first)
         case ("tolist", .list, 1), ("tomap", .map, 1): return first
         case ("lookup", .map(let members), 2...3):

@@ -197,9 +197,8 @@ extension TerraformResolver {
         }
         let hasOwnID = Self.referenceAttributes[type] != nil
         if attribute == kind.key || attribute == "id" && !hasOwnID { return .text(name) }
-        guard let region else { return nil }
+        guard let region = kind.service == "iam" ? "" : region else { return nil }
         func makeARN(in region: String) -> String {
-            let region = kind.service == "iam" ? "" : region
             let place = type == "aws_s3_bucket" ? ":" : "\(region):\(EmulatedAccount.id)"
             return "arn:aws:\(kind.service):\(place):\(kind.prefix)\(name.drop { $0 == "/" })"
         }

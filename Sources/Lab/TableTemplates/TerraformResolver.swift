@@ -86,8 +86,8 @@ final class TerraformResolver {
     /// The names that ``makeReference(_:)`` has encoded, and the index of each.
     var references: (names: [String], indexes: [String: Int]) = ([], [:])
     var regions: [String: String?] = [:]
-    /// The policies and attachments of each role; those of an unknown role are under nil.
-    lazy var roleParts = self.groupPartsByRole()
+    /// The attributes that a translation has read, such as `target.arn`, by their resources' IDs.
+    private(set) var translatedAttributes: [String: Set<String>] = [:]
     /// The resources by each ID, ARN and URL that a state has for them.
     var identifiers: [String: [(resource: Resource, attribute: String)]] = [:]
     /// The instances of each resource, by its module's instance and its own type and name.
@@ -134,6 +134,10 @@ final class TerraformResolver {
     }
 
     // MARK: Arguments
+
+    func markTranslated(_ attributes: [String], of resource: Resource) {
+        self.translatedAttributes[resource.id, default: []].formUnion(attributes)
+    }
 
     /// Returns an argument, such as `["target", "arn"]`; null if the resource does not set it.
     func argument(_ path: [String], of resource: Resource, isLink: Bool) -> Value {
@@ -296,6 +300,8 @@ final class TerraformResolver {
         case "path":
             return self.sources.findFolder(of: name == "module" ? module.names : []).map(Value.text)
                 ?? .unknown
+        case "terraform" where name == "workspace":
+            return .text(self.overrides["terraform.workspace"] ?? self.sources.workspace)
         case "each", "count":
             guard let owner = scope.owner, let key = owner.keys.last else { return .unknown }
             guard name == "value" else { return kind == "count" ? .literal(key) : .text(key) }
@@ -316,7 +322,13 @@ final class TerraformResolver {
     }
 
     private func findInstances(_ address: Address) -> Value {
-        guard let found = self.instances[address] else { return .unknown }
+        guard let found = self.instances[address] else {
+            // A plan omits a resource whose `count` or `for_each` gives it no instance.
+            let (block, module) = (Self.sourcePath(of: address), address.module.names)
+            let isCounted = self.sources.findExpression(block + ["count"], in: module) != nil
+            let hasKeys = self.sources.findExpression(block + ["for_each"], in: module) != nil
+            return isCounted ? .list([]) : hasKeys ? .map([:]) : .unknown
+        }
         let pairs = found.map { (Address($0.id).keys.last ?? "", Value.resource($0)) }
         return pairs[0].0.isEmpty ? pairs[0].1 : .map(Dictionary(pairs) { $1 })
     }
@@ -326,11 +338,16 @@ final class TerraformResolver {
         guard let call = self.file.blocks[module.names] else {
             return self.file.root["variables"]?[name]?["value"].map(Value.init) ?? .unknown
         }
-        let given = self.evaluate(
+        var given = self.evaluate(
             module.names.suffix(2) + [name],
             planned: call["expressions"]?[name],
             in: Scope(module: module.dropLast(2), owner: module, isLink: scope.isLink)
         )
+        let nullable = self.sources.findExpression(
+            ["variable", name, "nullable"],
+            in: module.names
+        )
+        if case .null? = given, case .name("false")? = nullable { given = nil }
         return given ?? call["module"]?["variables"]?[name]?["default"].map(Value.init) ?? .unknown
     }
 

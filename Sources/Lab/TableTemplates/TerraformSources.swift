@@ -37,6 +37,12 @@ struct TerraformSources {
     /// Resolves a path as Terraform does, against the root module.
     func resolve(_ path: String) -> String { path.hasPrefix("/") ? path : self.folder + "/" + path }
 
+    /// The workspace that `terraform workspace select` chose last.
+    var workspace: String {
+        let file = try? TextFile(self.resolve(".terraform/environment"), limit: Self.limit)
+        return file.map { String(decoding: $0.bytes, as: UTF8.self)[...].trimmed } ?? "default"
+    }
+
     func exists(_ path: String) -> Bool { Files.exists(self.resolve(path)) }
 
     /// Returns a module's folder relative to the root module, or nil if it is not installed.

@@ -7,7 +7,7 @@ extension TerraformStack {
     static let linkAttributes: Set = [
         "rest_api_id", "resource_id", "parent_id", "api_id", "uri", "integration_uri", "target",
         "function_name", "layers", "endpoint", "rule", "event_bus_name", "secret_id", "queue_url",
-        "s3_key", "destination",
+        "s3_key", "destination", "role",
     ]
     /// The resources that become properties of another.
     static let partTypes: Set = [
@@ -27,6 +27,7 @@ extension TerraformStack {
             [
                 "runtime", "handler", "timeout", "memory_size", "package_type", "layers",
                 "reserved_concurrent_executions", "Environment.Variables=environment.variables",
+                "role",
                 "DeadLetterConfig.TargetArn=dead_letter_config.target_arn",
             ]
         ),
@@ -99,6 +100,8 @@ extension TerraformStack {
                 "fifo_queue", "content_based_deduplication", "delay_seconds",
                 "VisibilityTimeout=visibility_timeout_seconds",
                 "MessageRetentionPeriod=message_retention_seconds",
+                "MaximumMessageSize=max_message_size", "deduplication_scope",
+                "ReceiveMessageWaitTimeSeconds=receive_wait_time_seconds", "fifo_throughput_limit",
             ]
         ),
         "aws_sqs_queue_policy": ("AWS::SQS::QueuePolicy", []),
@@ -111,7 +114,6 @@ extension TerraformStack {
             ]
         ),
         "aws_s3_bucket": ("AWS::S3::Bucket", []),
-        "aws_s3_bucket_notification": ("Custom::S3BucketNotifications", []),
         "aws_cloudwatch_event_bus": ("AWS::Events::EventBus", []),
         "aws_cloudwatch_event_rule": (
             "AWS::Events::Rule",
@@ -125,16 +127,25 @@ extension TerraformStack {
                 "Target.SqsParameters.MessageGroupId=target.sqs_parameters.message_group_id",
             ]
         ),
-        "aws_pipes_pipe": ("AWS::Pipes::Pipe", ["target"]),
-        "aws_sfn_state_machine": ("AWS::StepFunctions::StateMachine", []),
         "aws_secretsmanager_secret": ("AWS::SecretsManager::Secret", []),
         "aws_ssm_parameter": ("AWS::SSM::Parameter", ["type", "Value=insecure_value", "value"]),
+        "aws_iam_role": ("AWS::IAM::Role", ["managed_policy_arns"]),
+        "aws_iam_policy": ("AWS::IAM::ManagedPolicy", []),
+        "aws_iam_role_policy": ("AWS::IAM::RolePolicy", ["RoleName=role"]),
+        // CloudFormation has no resource that attaches an existing policy.
+        "aws_iam_policy_attachment": ("aws_iam_policy_attachment", ["roles", "policy_arn"]),
+        "aws_iam_role_policy_attachment": (
+            "aws_iam_policy_attachment", ["RoleName=role", "policy_arn"]
+        ),
     ]
+
+    private static let unknownReason = "it is known only after apply"
 
     /// The property with a resource's name, if it is not `Name`.
     private static let nameProperties = [
         "aws_dynamodb_table": "TableName", "aws_lambda_function": "FunctionName",
         "aws_sqs_queue": "QueueName", "aws_sns_topic": "TopicName", "aws_s3_bucket": "BucketName",
+        "aws_iam_role": "RoleName", "aws_iam_policy": "ManagedPolicyName",
     ]
 
     /// Adds the properties that are not one attribute under another name.
@@ -142,11 +153,6 @@ extension TerraformStack {
     {
         properties[Self.nameProperties[resource.type] ?? "Name"] =
             self.resolver.name(of: resource).map(Value.text)
-        if ["cors", "cors_configuration"].contains(where: {
-            resource.values[$0]?.elements.isEmpty == false
-        }) {
-            self.omit("CORS settings")
-        }
         switch resource.type {
         case "aws_lambda_function": self.completeFunction(resource, &properties)
         case "aws_lambda_layer_version": properties["Content"] = self.findCode(of: resource)
@@ -156,12 +162,10 @@ extension TerraformStack {
         case "aws_api_gateway_method":
             let keys = ["rest_api_id", "resource_id", "http_method"]
             let own = keys.map { self.value($0, of: resource)?.text }
-            properties["Integration"] = self.takeParts("aws_api_gateway_integration", keys) {
-                $0 == own
-            }.first.map {
-                let attributes = ["type", "uri", "TimeoutInMillis=timeout_milliseconds"]
-                return .map(self.translateProperties(of: $0, attributes))
-            }
+            let parts = self.takeParts("aws_api_gateway_integration", keys) { $0 == own }
+            let attributes = ["type", "uri", "TimeoutInMillis=timeout_milliseconds"]
+            properties["Integration"] =
+                self.translateParts(parts, as: "integration", attributes).first.map(Value.map)
         case "aws_apigatewayv2_route":
             guard let target = properties["Target"]?.text else { return }
             let id = String(target.trimmingPrefix("integrations/"))
@@ -169,23 +173,22 @@ extension TerraformStack {
         case "aws_sqs_queue":
             let url = self.resolver.makeReference(resource.id)
             let part = self.takeParts("aws_sqs_queue_redrive_policy", ["queue_url"]) { $0 == [url] }
+            self.resolver.markTranslated(["redrive_policy"], of: resource)
             properties["RedrivePolicy"] =
                 self.knownDocument("redrive_policy", of: part.first ?? resource)
-        case "aws_sns_topic_subscription":
-            properties["RedrivePolicy"] = self.knownDocument("redrive_policy", of: resource)
+        case "aws_iam_role": self.completeRole(resource, &properties)
+        case "aws_iam_policy", "aws_iam_role_policy":
+            properties["PolicyDocument"] = self.value("policy", of: resource).map(self.parse)
         case "aws_cloudwatch_event_rule": self.completeRule(resource, &properties)
         case "aws_secretsmanager_secret":
             let ids = ["id", "name"].map {
                 self.resolver.attribute($0, of: resource, isLink: true).text
             }
-            properties["SecretString"] = self.takeParts(
-                "aws_secretsmanager_secret_version",
-                ["secret_id"]
-            ) { ids.contains($0[0]) }.first.flatMap { self.value("secret_string", of: $0) }
-        case "aws_s3_bucket_notification":
-            let target = self.value("lambda_function.lambda_function_arn", of: resource)
-            let list = Value.list([.map(["LambdaFunctionArn": target ?? .null])])
-            properties["NotificationConfiguration"] = .map(["LambdaFunctionConfigurations": list])
+            let parts = self.takeParts("aws_secretsmanager_secret_version", ["secret_id"]) {
+                ids.contains($0[0])
+            }
+            properties["SecretString"] =
+                self.translateParts(parts, as: "version", ["secret_string"]).first?["SecretString"]
         default: break
         }
     }
@@ -211,11 +214,23 @@ extension TerraformStack {
         return parts
     }
 
-    /// Returns a parsed attribute; one that is unknown is listed as an omission.
+    /// Translates the attributes of parts, and keeps their other attributes under a name.
+    private mutating func translateParts(_ parts: [Resource], as name: String, _ rules: [String])
+        -> [[String: Value]]
+    {
+        let translated = parts.map { self.translateProperties(of: $0, rules) }
+        for part in parts {
+            let rest = part.values.makeMapping(entries: self.findUntranslatedAttributes(of: part))
+            self.attributesOfParts.append(YAMLEntry(key: name, line: rest.line, value: rest))
+        }
+        return translated
+    }
+
+    /// Returns a parsed attribute; one that is unknown is listed as not applied.
     private mutating func knownDocument(_ attribute: String, of resource: Resource) -> Value? {
-        guard let document = self.document(attribute, of: resource) else { return nil }
+        guard let document = self.value(attribute, of: resource).map(self.parse) else { return nil }
         if case .map = document { return document }
-        self.omit("the \(attribute) of \(resource.id) (known only after apply)")
+        self.reject(attribute, of: resource, because: Self.unknownReason)
         return nil
     }
 
@@ -268,10 +283,11 @@ extension TerraformStack {
         // A state has 0 for each setting that its kind of source lacks.
         for key in ["ParallelizationFactor", "MaximumRecordAgeInSeconds"]
         where properties[key]?.text == "0" { properties[key] = nil }
+        self.resolver.markTranslated(["filter_criteria"], of: mapping)
         let filters = mapping.values["filter_criteria"]?.elements.first?["filter"]?.elements ?? []
         let patterns = filters.compactMap { $0.nonEmptyMember("pattern")?.text }
         guard patterns.count == filters.count else {
-            return self.omit("the filter_criteria of \(mapping.id) (known only after apply)")
+            return self.reject("filter_criteria", of: mapping, because: Self.unknownReason)
         }
         guard !patterns.isEmpty else { return }
         properties["FilterCriteria"] =
@@ -291,11 +307,7 @@ extension TerraformStack {
             "InputTransformer.InputPathsMap=input_transformer.input_paths",
             "InputTransformer.InputTemplate=input_transformer.input_template",
         ]
-        properties["Targets"] = .list(
-            targets.enumerated().map { index, target in
-                let members = self.translateProperties(of: target, attributes)
-                return .map(members.merging(["Id": .text("target-\(index)")]) { $1 })
-            }
-        )
+        properties["Targets"] =
+            .list(self.translateParts(targets, as: "target", attributes).map(Value.map))
     }
 }

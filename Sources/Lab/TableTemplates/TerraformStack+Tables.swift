@@ -9,6 +9,15 @@ extension TerraformStack {
         "aws_dynamodb_global_secondary_index": "table_name",
     ]
 
+    /// The attributes that ``translateTable(_:)`` reads.
+    static let tableAttributes: Set = [
+        "attribute", "billing_mode", "deletion_protection_enabled", "global_secondary_index",
+        "global_table_witness", "hash_key", "key_schema", "local_secondary_index",
+        "on_demand_throughput", "point_in_time_recovery", "range_key", "read_capacity", "replica",
+        "server_side_encryption", "stream_enabled", "stream_view_type", "table_class", "ttl",
+        "warm_throughput", "write_capacity",
+    ]
+
     /// Translates the attributes of an `aws_dynamodb_table`.
     static func translateTable(_ node: YAMLNode) -> YAMLNode {
         func list(_ name: String, _ translate: (YAMLNode) -> YAMLNode) -> YAMLNode {

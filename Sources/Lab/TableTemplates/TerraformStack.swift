@@ -32,16 +32,20 @@ struct TerraformStack {
     var merged: Set<String> = []
     /// The attributes with which each part names its owner, by the parts' type.
     var owners: [String: [[String?]]] = [:]
-    /// The parts of the file that have no translation, as noun phrases.
+    /// The attributes without a translation of the parts that the current resource has merged.
+    var attributesOfParts: [YAMLEntry] = []
+    /// The resources that have no translation and act on none that runs, as noun phrases.
     private(set) var omissions: [String] = []
+    /// The other resources and values that have no translation.
+    private(set) var untranslated: [UnappliedSetting] = []
     /// The other regions in which the file has resources with a translation.
     private(set) var otherRegions: Set<String> = []
     /// The error for each unknown value that needs more than the usual one.
     var unknownValues: [String: String] = [:]
-    /// See ``StackTemplate/tableRegions``.
-    private(set) var tableRegions: [String: [String: [String]]] = [:]
+    private let path: String
 
     init(_ root: YAMLNode, at path: String, region: String, parameters: [String: String]) {
+        self.path = path
         self.resolver = TerraformResolver(
             TerraformFile(root),
             at: path,
@@ -68,7 +72,6 @@ struct TerraformStack {
         }
         let resources = try self.selectResources(path: path)
         var entries: [YAMLEntry] = []
-        var roles: [String: [String: [String]]] = [:]
         for resource in file.tables + resources {
             guard let translation = Self.translations[resource.type] else { continue }
             var properties = self.translateProperties(of: resource, translation.properties)
@@ -76,10 +79,12 @@ struct TerraformStack {
             let node = resource.values
             let isFunction = resource.type == "aws_lambda_function"
             let id = (isFunction ? self.resolver.name(of: resource) : nil) ?? resource.id
-            if isFunction, let role = self.resolver.roleName(of: resource) {
-                roles[role] = roles[role] ?? self.resolver.findTableRegions(ofRole: role)
-                self.tableRegions[id] = roles[role]
-            }
+            // The reader of tables accounts for a table's attributes.
+            let isTable = resource.type == "aws_dynamodb_table"
+            let members =
+                (self.makeNode(.map(properties), at: node)?.entries ?? [])
+                + (isTable ? [] : self.findUntranslatedAttributes(of: resource))
+                + exchange(&self.attributesOfParts, with: [])
             entries.append(
                 YAMLEntry(
                     key: id,
@@ -87,14 +92,14 @@ struct TerraformStack {
                     column: node.column,
                     value: node.makeMapping(members: [
                         "Type": node.makeScalar(translation.type),
-                        "Properties": self.makeNode(.map(properties), at: node),
+                        "Properties": node.makeMapping(entries: members),
                     ])
                 )
             )
         }
         for part in resources
         where Self.partTypes.contains(part.type) && !self.merged.contains(part.id) {
-            self.omit(part.id)
+            self.reject(nil, of: part, because: "Atoll cannot tell what it belongs to")
         }
         guard self.resolver.budget > 0 else {
             let hint = "Use the state instead: terraform show -json > state.json"
@@ -110,7 +115,16 @@ struct TerraformStack {
         for resource in self.resolver.file.others where !Self.impliedTypes.contains(resource.type) {
             let type = resource.type
             guard Self.translations[type] != nil || Self.partTypes.contains(type) else {
-                others[type, default: []].append(resource.id)
+                if self.mayActOnRunningResource(resource) {
+                    self.reject(nil, of: resource, because: UnappliedSetting.resourceReason)
+                } else {
+                    others[type, default: []].append(resource.id)
+                }
+                continue
+            }
+            guard !type.hasPrefix("aws_iam_") else {
+                // IAM is global.
+                selected.append(resource)
                 continue
             }
             guard let region = self.resolver.region(of: resource) else {
@@ -136,12 +150,23 @@ struct TerraformStack {
         }
         self.local = Dictionary(grouping: selected, by: \.type)
         for (type, ids) in others.sorted(by: { $0.key < $1.key }) {
-            self.omit(ids.count == 1 ? ids[0] : "\(ids.count) × \(type)")
+            self.omissions.append(ids.count == 1 ? ids[0] : "\(ids.count) × \(type)")
         }
         return selected
     }
 
-    mutating func omit(_ part: String) { self.omissions.append(part) }
+    /// Lists an attribute, or else a whole resource, as not applied.
+    mutating func reject(_ attribute: String?, of resource: Resource, because reason: String) {
+        var setting = UnappliedSetting(
+            resource.id + (attribute.map { "." + $0 } ?? ""),
+            in: self.path,
+            line: resource.values.line,
+            reason: reason
+        )
+        setting.resourceType = attribute == nil ? resource.type : nil
+        setting.emulatedService = resource.type.hasPrefix("aws_s3_") ? "s3" : nil
+        self.untranslated.append(setting)
+    }
 
     // MARK: Values
 
@@ -166,6 +191,7 @@ struct TerraformStack {
     /// Returns an attribute, or nil if it is unset or empty; an unknown one becomes a reference.
     func value(_ attribute: String, of resource: Resource) -> Value? {
         let path = attribute.split(separator: ".").map(String.init)
+        self.resolver.markTranslated([attribute], of: resource)
         let name = path[path.count - 1]
         let isLink = Self.linkAttributes.contains(name) || name.hasSuffix("arn")
         func complete(_ value: Value, key: String, isLink: Bool) -> Value {
@@ -204,8 +230,8 @@ struct TerraformStack {
         }
     }
 
-    /// Parses an attribute that holds JSON or YAML; a text that is neither stays as it is.
-    func document(_ attribute: String, of resource: Resource) -> Value? {
+    /// Parses a value that holds JSON or YAML; a text that is neither stays as it is.
+    func parse(_ value: Value) -> Value {
         func localize(_ value: Value) -> Value {
             switch value {
             case .text(let text): .text(self.resolver.localize(text, isLink: false))
@@ -214,8 +240,7 @@ struct TerraformStack {
             default: value
             }
         }
-        let value = self.value(attribute, of: resource)
-        guard let text = value?.text, let file = try? TextFile(name: "", utf8: Array(text.utf8)),
+        guard let text = value.text, let file = try? TextFile(name: "", utf8: Array(text.utf8)),
             let root = try? TemplateDocument.parse(file), root.text == nil
         else { return value }
         return localize(Value(root))

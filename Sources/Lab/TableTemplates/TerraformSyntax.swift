@@ -7,7 +7,7 @@ indirect enum TerraformExpression {
     case template([TerraformExpression])
     case list([TerraformExpression])
     case object([(key: TerraformExpression, value: TerraformExpression)])
-    /// A function, or a logical, equality or conditional operator.
+    /// A function or an operator.
     case call(String, [TerraformExpression])
     case loop(Loop)
     case unsupported
@@ -40,7 +40,9 @@ struct TerraformParser {
 
     private static let depthMax = 32
     /// The binary operators, from the lowest precedence to the highest.
-    private static let operators = [["||"], ["&&"], ["==", "!="]]
+    private static let operators = [
+        ["||"], ["&&"], ["==", "!="], ["<=", ">=", "<", ">"], ["+", "-"], ["*", "/", "%"],
+    ]
 
     static func parseAttributes(in bytes: [UInt8]) -> [[String]: TerraformExpression] {
         var parser = TerraformParser(bytes: bytes)

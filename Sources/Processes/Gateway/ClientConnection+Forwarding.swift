@@ -103,27 +103,13 @@ extension ClientConnection {
         } else if let response = region.faults.errorResponse {
             self.fault = RequestLogFaultTag(effect: "errors")
             self.fail(with: response)
-        } else if let denial = self.findDenial(in: region) {
-            self.fail(with: denial)
         } else if self.isHealthCheck, !self.isRoutingHealthCheck {
             let text = "healthy: dynamodb.\(region.name).amazonaws.com "
             self.respond(status: 200, contentType: .text, body: Array(text.utf8))
+        } else if let authorizer = self.caller?.authorizer {
+            authorizer.authorize(self, in: region) { self.authenticate(for: region) }
         } else {
             self.authenticate(for: region)
-        }
-    }
-
-    /// Returns the error for a table that the caller may use only in other regions.
-    private func findDenial(in region: Region) -> InjectedErrorResponse? {
-        guard let limits = self.caller?.copy.tableRegions, self.shouldExecute,
-            let (bytes, target, body) = self.operation,
-            !bytes[target].starts(with: ServiceOperation.API.streams.rawValue.utf8)
-        else { return nil }
-        let operation = RequestNameParser.operationName(inTarget: bytes[target])
-        let tables = RequestNameParser.tableNames(of: operation, in: bytes, body: body)
-        return tables.first { limits[$0]?.contains(region.name) == false }.map { table in
-            let message = "The function's role does not allow the table \(table) in \(region.name)"
-            return InjectedErrorResponse(ServiceError(.accessDenied, message))
         }
     }
 

@@ -70,6 +70,11 @@ public struct SystemProcess: Sendable {
         KernelText.words(in: self.read("schedstat")).dropFirst().first.flatMap { UInt64($0) }
     }
 
+    /// The nanoseconds for which the first thread has had a processor.
+    public var firstThreadTime: UInt64? {
+        KernelText.words(in: self.read("schedstat")).first.flatMap { UInt64($0) }
+    }
+
     /// Whether any thread is running or waiting for a disk.
     public var hasActiveThread: Bool {
         self.threads.contains {

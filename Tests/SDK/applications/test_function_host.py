@@ -216,7 +216,7 @@ def test_the_report_names_what_did_not_run_and_what_failed(tmp_path):
         "Serverless::StateMachine Checkout",
         "the function Custom",
         "SQS Queue",
-        "The variable SECRET of api has a placeholder",
+        "Variables.SECRET: it gets a placeholder",
         "Python called sqs, which nothing provides",
         "GET /custom got HTTP 501",
         "Short exceeded its timeout of 1",

@@ -271,4 +271,4 @@ def test_settings_from_globals_definitions_and_stages(tmp_path):
         assert post("/plain", "image/jpeg") == [{"c": "4"}, True]
         assert post("/http", "text/plain") == [{"h": "3"}, False]
         assert api.call("/any", service="url")[:2] == (200, b"unknown-A unknown-B")
-        assert "The variable A of url has a placeholder" in notices(api.finish())
+        assert "Show.Environment.Variables.A: it gets a placeholder" in notices(api.finish())

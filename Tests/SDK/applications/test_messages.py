@@ -16,7 +16,7 @@ from applications.test_services import PYTHON, holding, rehearse
 
 CODE = FOLDER / "messages"
 MOTO = {"command": f"{PYTHON} -m moto.server -p $PORT", "provides": ["sqs", "sns", "events"]}
-ACCOUNT = f"{US}:123456789012"
+ACCOUNT = f"{US}:000000000000"
 OPEN = "import os, urllib.request as r; r.urlopen(os.environ['ATOLL_API_US_EAST_1_URL'] + '/1'"
 POST = f"""{PYTHON} -c "{OPEN}, b'')" """
 # A rule like the template's, which must not double its events, and a message that must be kept.

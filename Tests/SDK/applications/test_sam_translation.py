@@ -42,6 +42,7 @@ VALUES = [
 ]
 VALUES += [{"Fn::If": ["Never", "a", {"Ref": "AWS::NoValue"}]}, {"Fn::GetAtt": ["F0", "Arn"]}]
 OWN = {"FunctionArn": {"Fn::GetAtt": ["F0", "Arn"]}}
+READS = {"Effect": "Allow", "Action": "dynamodb:GetItem", "Resource": "*"}
 TOKENS = {"JwtConfiguration": {"issuer": "a", "audience": ["b"]}, "IdentitySource": "$request.a"}
 AUTHORIZERS = {
     "Api": {"Own": OWN, "Users": {"UserPoolArn": "arn:aws:cognito-idp:::userpool/a"}},
@@ -141,6 +142,7 @@ class Generator(random.Random):
             events += [self.stream()] * (index == 0)
             own = self.function_settings() | self.some(FunctionName=[f"{name}-{index}"])
             own["Events"] = {f"E{n}": event for n, event in enumerate(events)}
+            own |= {"Policies": [{"Statement": [READS]}]} if index == 0 else {}
             code = {"Handler": "index.handler", "InlineCode": CODE}
             resources[f"F{index}"] = resource("Serverless::Function", **own, **code)
         functions = [resources[name]["Properties"] for name in ("F0", "F1")]

@@ -77,7 +77,7 @@ notes: {handler: shop.notes, url: true}
 """
 CONSUMERS = """
 service: post
-provider: {name: aws, runtime: python3.12, timeout: 60, environment: {QUEUE: !Ref Jobs}}
+provider: {name: aws, runtime: python3.12, timeout: 30, environment: {QUEUE: !Ref Jobs}}
 custom: {jobs: !GetAtt Jobs.Arn}
 functions:
   send: {handler: post.send, events: [httpApi: "*"]}
@@ -188,12 +188,11 @@ def handler(event, context):
         assert list(tmp_path.glob("**/archives/*/app.py"))
         report = json.dumps(api.finish())
     for part in [
-        "the plugin serverless-offline",
-        "the setting provider.vpc",
+        "serverless.yml:10: provider.vpc",
         "the authorizer guard",
         "the mapping templates of POST /mapped",
         "the s3 event of EchoDashallLambdaFunction",
-        "The variable TOKEN of api has a placeholder",
+        "Variables.TOKEN: it gets a placeholder",
         f"a package for {EU}",
         "packed-live-cart",
     ]:

@@ -117,4 +117,5 @@ def test_after_start_may_create_the_values_itself(api):
 def test_the_report_names_the_values_that_were_not_created(api):
     notes = notices(api.finish())
     assert "rejected PutParameter for /aws/reserved" in notes
-    assert "the secret Unset (parameter Key has no default" in notes and "Login" not in notes
+    assert "Unset: it is not created, because parameter Key has no default" in notes
+    assert "Login" not in notes

@@ -5,7 +5,7 @@ import re
 import zipfile
 
 import pytest
-from command_line.test_init import outline
+from command_line.test_init import atoll, outline
 from experiments.test_run import notices
 
 from applications.test_deployed_tables import check, stack, table, write
@@ -37,7 +37,10 @@ resource "aws_lambda_function" "f" {
       X_ARN   = "${aws_sqs_queue.q.arn}/${each.key}"
       X_ROLE  = each.key == "a" ? "first" : "second"
       X_API   = "${aws_apigatewayv2_api.h.api_endpoint}/x"
-      X_SUM   = 1 + 2
+      X_SUM   = 1 + 2 * 3
+      X_TYPED = true == "true" || length(local.shared) > 2 ? "equal" : "different"
+      X_OFF   = try(aws_sqs_queue.off[0].url, "none")
+      X_SPACE = "${terraform.workspace}-${trimsuffix("cart.fifo", ".fifo")}"
       X_LOGIC = !(each.key == "a") && var.table != null || false ? "yes" : "no"
       X_LOOP  = join(",", [for name in toset(["z", "y", "x"]) : upper(name) if name != "y"])
       X_MAP   = lookup({ for key, f in { a = 1, b = 2 } : key => format("%s-%s", key, f) }, "b")
@@ -49,6 +52,7 @@ resource "aws_lambda_function" "f" {
     })
   }
 }
+resource "aws_sqs_queue" "off" { count = 0 }
 resource "aws_api_gateway_rest_api" "open" {
   body = templatefile("${path.module}/api.yaml", { uri = aws_lambda_function.f["b"].invoke_arn })
 }
@@ -124,8 +128,9 @@ def describe(resources, prefix="", provider="aws"):
             "address": prefix + address,
             "mode": "data" if address.startswith("data.") else "managed",
             "type": address.removeprefix("data.").split(".")[0],
-            "values": known,
         }
+        # A plan omits the values if it knows none.
+        | ({"values": known} if known else {})
         for address, known, _ in resources
     ]
     blocks = [
@@ -192,7 +197,10 @@ def test_a_plan_runs_with_the_values_that_apply_would_give(tmp_path):
             "ARN": f"arn:aws:sqs:{EU}:000000000000:eu-q/b",
             "ROLE": "second",
             "API": "unknown-X_API",
-            "SUM": "unknown-X_SUM",
+            "SUM": "7",
+            "TYPED": "different",
+            "OFF": "none",
+            "SPACE": "default-cart",
             "LOGIC": "yes",
             "LOOP": "X,Z",
             "MAP": "b-2",
@@ -204,8 +212,7 @@ def test_a_plan_runs_with_the_values_that_apply_would_give(tmp_path):
         }
         assert [api.value(path)["name"] for path in ("/a", "/items", "/open")] == ["a", "a", "b"]
         notes = notices(api.finish())
-    assert "2 × aws_iam_role" in notes
-    assert "X_API of api has a placeholder" in notes and "X_SUM of api has a placeholder" in notes
+    assert set(re.findall(r"(X_\w+): it gets a placeholder", notes)) == {"X_API"}
 
 
 @pytest.mark.parametrize("module", [None, MODULE.replace("merge(", "other("), "a = " + "[" * 9999])
@@ -272,15 +279,16 @@ locals {
     pattern  = [var.table.arn, "arn:aws:dynamodb:*:*:table/ca*"]
     unknown  = [var.table.arn, replace(var.table.arn, "/us-.*-1/", "*")]
     attached = var.table.arn
-    replaced = var.table.arn
+    ignored  = var.table.arn
+    starred  = "${var.table.arn}*"
   }
 }
 """
 
 
 def test_a_role_allows_only_the_replicas_in_its_policies(tmp_path):
-    limited, free = ["primary", "document"], ["replicas", "pattern", "unknown", "attached"]
-    free.append("replaced")
+    limited = ["primary", "document", "starred"]
+    free = ["replicas", "pattern", "unknown", "attached", "ignored"]
     resources = [("aws_apigatewayv2_api.h", {}, {}), ("data.aws_iam_policy_document.d", {}, {})]
     http = {"api_id": ["aws_apigatewayv2_api.h.id"]}
     for key in limited + free:
@@ -312,7 +320,7 @@ def test_a_role_allows_only_the_replicas_in_its_policies(tmp_path):
     (tmp_path / "main.tf").write_text('module "eu" { table = aws_dynamodb_table.t }')
     experiment = {
         "tables": None,
-        "template-parameters": {'module.eu.aws_lambda_function.f["replaced"].role': "any"},
+        "ignore": ["ignored.Role"],
         "services": {"api": {"template": "plan.json", "regions": [EU], "env": ENV}},
         "after-start": ADDRESSES,
     }
@@ -321,8 +329,8 @@ def test_a_role_allows_only_the_replicas_in_its_policies(tmp_path):
         found = {key: api.value("/" + key, region=EU) for key in limited + free}
         notes = notices(api.finish())
     assert found == dict.fromkeys(limited, [US]) | dict.fromkeys(free, [US, EU])
-    pattern = rf"The role of (\w+) in {EU} allows the table cart only in {US},"
-    assert re.findall(pattern, notes) == sorted(limited)
+    assert re.findall(rf"The role of api/(\w+)@{EU} denied", notes) == sorted(limited)
+    assert 'aws_iam_role_policy.p["unknown"].PolicyDocument' in notes
 
 
 def test_a_mapping_reads_its_own_replica_without_the_sources(tmp_path):
@@ -370,9 +378,9 @@ def test_references_and_ids_connect_routes_without_the_sources(tmp_path):
         assert api.value("/items", service="state")["name"] == "a"
         assert api.call("/items", service="choice")[0] == 501
         notes = notices(api.finish())
-    assert "the body of module.us.aws_api_gateway_rest_api.open (known only after apply)" in notes
+    assert "module.us.aws_api_gateway_rest_api.open.body: it is known only after apply" in notes
     assert f"the resources in {EU}" in notes
-    assert "parts of state: the authorizer AWS_IAM." in notes
+    assert "aws_api_gateway_method.x.AuthorizationType: Atoll does not run" in notes
 
 
 @pytest.mark.parametrize("template", ["main.tf", "region"])
@@ -392,10 +400,21 @@ def test_a_cdk_folder_may_have_terraform_files(tmp_path):
     assert check_plan(tmp_path, template=".")["tables"] == ["cart"]
 
 
+def test_init_finds_the_tables_of_a_state_and_else_asks_for_a_plan(tmp_path):
+    (tmp_path / "main.tf").write_text('resource "aws_dynamodb_table" "t" {}')
+    assert "terraform plan -out plan" in atoll(tmp_path, "init", "first.yaml").stdout
+    instance = {"attributes": TABLE | {"arn": f"arn:aws:dynamodb:{US}:111111111111:table/cart"}}
+    entry = {"type": "aws_dynamodb_table", "name": "t", "instances": [instance]}
+    write(tmp_path / "terraform.tfstate", {"terraform_version": "1.9.0", "resources": [entry]})
+    done = atoll(tmp_path, "init")
+    assert re.search("tables +cart", done.stdout) and "terraform plan" not in done.stdout
+
+
 def test_init_offers_a_plan(tmp_path):
     write_plan(tmp_path, region_resources())
     write_sources(tmp_path)
     found = outline(tmp_path)
-    assert (found["services"], found["tables"]) == (["api"], ["cart"])
+    assert (found["services"], found["tables"]) == (["api", "aws"], ["cart"])
     draft = (tmp_path / "atoll.yaml").read_text()
     assert "template: plan.json" in draft and "Not used" not in draft
+    assert "provides: [sns, sqs]" in draft

@@ -42,6 +42,45 @@ def test_production_timings_give_their_rto(tmp_path, limit, status, loops):
     assert [notice["kind"] for notice in report["assumptions"]].count("clock") == 1
 
 
+def test_a_function_is_not_charged_for_the_processor_time_of_others(tmp_path):
+    """Six calls share one processor, so each lasts twice its timeout and uses a third of it."""
+    (tmp_path / "app.py").write_text(
+        "import os, time\n"
+        "os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])\n"
+        "def main(event, context):\n"
+        "    end = time.process_time() + 0.33\n"
+        "    while time.process_time() < end: pass\n"
+        "    return {'statusCode': 200}\n"
+    )
+    call = "curl -so /dev/null -w '%{http_code}\\n' $ATOLL_API_US_EAST_1_URL >> statuses"
+    plan = SHORT | {
+        "services": {"api": {"handler": "app.main", "timeout": "1s", "concurrency": 6}},
+        "load": None,
+        "steps": [{"at": "0s", "run": f"for n in 1 2 3 4 5 6; do {call} & done; wait"}],
+    }
+    _, report = rehearse(tmp_path, plan)
+    assert report["clock"] == "skip", report["warnings"]
+    assert (tmp_path / "statuses").read_text().split() == ["200"] * 6
+
+
+def test_after_a_timeout_a_function_must_start_within_its_timeout(tmp_path):
+    (tmp_path / "app.py").write_text(
+        "import time\n"
+        "time.sleep(5)\n"
+        "def main(event, context):\n"
+        "    time.sleep(int(event['path'][1:]))\n"
+        "    return {'statusCode': 200}\n"
+    )
+    call = "curl -so /dev/null -w '%{http_code}\\n' $ATOLL_API_US_EAST_1_URL/$n >> statuses"
+    plan = SHORT | {
+        "services": {"api": {"handler": "app.main", "timeout": "3s"}},
+        "load": None,
+        "steps": [{"at": "0s", "run": f"for n in 0 4 0; do {call}; done"}],
+    }
+    rehearse(tmp_path, plan)
+    assert (tmp_path / "statuses").read_text().split() == ["200", "502", "502"]
+
+
 def test_a_function_times_out_after_its_own_timeout(tmp_path):
     (tmp_path / "app.py").write_text(
         "import boto3, os, time\n"

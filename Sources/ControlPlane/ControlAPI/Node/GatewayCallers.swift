@@ -33,13 +33,22 @@ extension GatewayAPI {
         public var region = ""
         /// The port that an earlier response named; nil takes any free port.
         @OmitIfNil public var port: UInt16?
-        /// The only regions in which the caller may use each of these tables.
-        @OmitIfNil public var tableRegions: [String: [String]]?
+        /// The role that must allow each of the caller's DynamoDB requests; nil allows them all.
+        @OmitIfNil public var role: CallerRole?
+        public init() {}
+    }
+
+    public struct CallerRole: ControlAPIMessage {
+        public var name = ""
+        /// The role's IAM policies, each as JSON text.
+        public var policies: [String] = []
         public init() {}
     }
 
     public struct CallerPort: ControlAPIMessage {
         public var port: UInt16 = 0
+        /// The first distinct messages with which the caller's role has denied requests.
+        @OmitIfNil public var denials: [String]?
         public init() {}
     }
 

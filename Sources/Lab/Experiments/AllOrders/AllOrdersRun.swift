@@ -92,7 +92,9 @@ public struct AllOrdersRun: Sendable {
         let exits = run.unplannedExits
         await cluster.stop()
         if let failure { throw exits.error ?? failure }
-        if let reason = run.harmHiddenFromTrials { builder.stop(because: reason) }
+        if let reason = run.harmHiddenFromTrials ?? run.events.unappliedSettings.problem {
+            builder.stop(because: reason)
+        }
         var report = builder.build(events: run.events, trial: self.options.trial)
         report.withdrawVerdict(after: exits)
         return report

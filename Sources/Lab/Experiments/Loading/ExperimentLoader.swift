@@ -128,12 +128,13 @@ public struct ExperimentLoader {
     /// Reads the services' templates, which also define the tables if the experiment lists none.
     private func readFunctions(of plan: inout ExperimentPlan) throws(UsageError) {
         for service in plan.services {
-            let functions = try FunctionService(
+            var functions = try FunctionService(
                 service,
                 in: plan.directory,
                 parameters: plan.templateParameters,
                 overrides: self.templateParameters
             )
+            functions?.ignoredSettings = plan.ignoredSettings
             if let functions { plan.functionServices.append(functions) }
         }
         defer { plan.nameDeployedTables() }

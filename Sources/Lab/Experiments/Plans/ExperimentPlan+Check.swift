@@ -1,7 +1,8 @@
 public import CommandKit
 import ExperimentMetrics
+import Functions
 import Services
-import TableTemplates
+public import TableTemplates
 import Topology
 import UserText
 
@@ -15,6 +16,8 @@ extension ExperimentPlan {
         public var expectations: [String]
         /// The assumptions that reading the tables made.
         public var notes: [String]
+        /// The settings of templates that exclude a pass.
+        public var unapplied: [UnappliedSetting]
     }
 
     /// Returns the warnings about tables and services that are known before a run.
@@ -34,6 +37,9 @@ extension ExperimentPlan {
         for service in self.services where self.setup == nil {
             _ = try service.resolveDirectory(in: self.directory)
         }
+        let unapplied = self.findUnappliedSettings(with: file)
+        let emulators =
+            self.functionServices.compactMap { $0.describeMissingEmulator(among: self.services) }
         return Outline(
             regions: regions,
             tables: tables.map(\.name),
@@ -41,7 +47,9 @@ extension ExperimentPlan {
             steps: self.steps.map(\.text),
             expectations: self.expectationsOfAllModes.map(\.text),
             notes: TableNotes.formatNotes(file?.notes ?? [], tables: tables)
-                + self.describeDoubtfulSettings(of: tables, in: file)
+                + self.describeDoubtfulSettings(of: tables, in: file) + emulators
+                + [unapplied.assumption, unapplied.remedy].compactMap { $0 },
+            unapplied: unapplied.open
         )
     }
 }

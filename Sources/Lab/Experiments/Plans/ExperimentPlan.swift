@@ -129,6 +129,8 @@ public struct ExperimentPlan: Sendable {
     var disclosure = PlanDisclosure()
     /// The values for the parameters of CloudFormation templates.
     var templateParameters: [String: String] = [:]
+    /// The entries of `ignore`, each of which accepts settings that Atoll does not apply.
+    var ignoredSettings: [String] = []
     /// The services that consist of Lambda functions, with the contents of their templates.
     var functionServices: [FunctionService] = []
     /// Whether the run continues after its steps until Ctrl-C.

@@ -16,7 +16,7 @@ public struct ExperimentReader: YAMLConfigReader {
         "alarms", "dax", "time", "global-endpoint", "replication", "probe", "skip-unreadable",
         "add-replicas", "parameters", "services", "router", "after-start", "verify", "customers",
         "operator", "outside", "clock", "capacity",
-        "template-parameters", "scenarios",
+        "template-parameters", "ignore", "scenarios",
     ]
 
     public let path: String
@@ -144,6 +144,9 @@ public struct ExperimentReader: YAMLConfigReader {
                 allowsAddresses: true
             )
         plan.templateParameters = self.templateParameters
+        let settings = "a list of a template's settings, such as [Work.VpcConfig]"
+        plan.ignoredSettings =
+            self.readStringList(fields["ignore"], of: "ignore", allowed: settings).map(\.text)
         plan.skipsUnreadable = self.readBoolean(fields, key: "skip-unreadable")
         plan.replicaPolicy =
             self.readEnum(fields["add-replicas"], of: "add-replicas", as: ReplicaPolicy.self)

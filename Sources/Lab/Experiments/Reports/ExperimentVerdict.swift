@@ -34,7 +34,9 @@ struct ExperimentVerdict {
         ) {
             report.reason = reason
             report.isOverloaded = record.events.hasStalled
-        } else if let reason = record.unrelatedTablesReason {
+        } else if let reason = record.events.unappliedSettings.problem
+            ?? record.unrelatedTablesReason
+        {
             report.reason = reason
         } else if let reason = record.missingLimitReason(among: checks) {
             report.reason = reason

@@ -11,8 +11,10 @@ extension RunRecord {
         guard !outages.isEmpty else { return }
         precondition(outages.count == report.faults.count, "the report lists every fault")
         let exercise = FaultExercise(self.measures)
+        let duplicating = self.events.steps.filter(\.hasDuplicatedMessages).map(\.fault)
         for (index, outage) in outages.prefix(Self.listedMax).enumerated() {
-            report.faults[index].wasMet = exercise.wasMet(outage)
+            report.faults[index].wasMet =
+                duplicating.contains(outage.name) ? true : exercise.wasMet(outage)
         }
         // Generated load tests the database, whose metrics do not depend on a customer's reads.
         guard report.verdict == .passed, !self.plan.hasLoad else { return }

@@ -34,6 +34,7 @@ extension ExperimentRun {
         let deployment =
             FunctionDeployment(self.plan.functionServices, of: application, in: self.cluster)
         self.deployment = deployment
+        self.steps.duplicator = deployment.messages.duplicator
         let environment = self.environment
         try await application.startCopies(
             in: self.plan.directory,

@@ -60,8 +60,13 @@ extension ExperimentRun {
             for line in lines { self.progress.log(line) }
         }
         if let note = maker.addedReplicasNote { self.events.notes.append(note) }
+        let unapplied = self.plan.findUnappliedSettings(with: file)
+        self.events.unappliedSettings = unapplied
+        if let note = unapplied.assumption { self.events.notes.append(note) }
         // A copy that cannot become ready ends the run without a report, so this is also logged.
-        for warning in self.plan.describeDoubtfulSettings(of: maker.tables, in: file) {
+        for warning in unapplied.warnings
+            + self.plan.describeDoubtfulSettings(of: maker.tables, in: file)
+        {
             self.progress.log(warning)
             self.events.warnings.append(warning)
         }

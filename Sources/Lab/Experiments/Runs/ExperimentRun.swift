@@ -130,14 +130,7 @@ import UserText
         await self.cluster.startTrafficMeasurement()
         let triggers = await TriggerDrain(self.cluster)
         self.deployment?.messages.startSchedules()
-        let requestsBefore = await self.cluster.requestCount()
-        try await self.startTrafficAndWaitingSteps()
-        if !self.startsAtFirstCall { await self.waitForFirstRequest() }
-        if self.program?.end != nil, !self.isInterrupted, !self.startsAtFirstCall,
-            await self.cluster.hasNoRequests(since: requestsBefore)
-        {
-            self.progress.console.warnOfNoRequests()
-        }
+        try await self.startTrafficAndAwaitOrigin()
         self.state = .running
         self.startOperator()
         if self.events.firstRequest != nil { await self.runSteps() }
@@ -217,6 +210,19 @@ import UserText
 
     /// Whether the steps count from the first successful call of the probe or through the router.
     private var startsAtFirstCall: Bool { self.plan.probe != nil || self.plan.router != nil }
+
+    private func startTrafficAndAwaitOrigin() async throws(ClusterError) {
+        let requestsBefore = await self.cluster.requestCount()
+        let deliveriesBefore = self.deliveryCount
+        try await self.startTrafficAndWaitingSteps()
+        if !self.startsAtFirstCall { await self.waitForFirstRequest(or: deliveriesBefore + 1) }
+        if self.program?.end != nil, !self.isInterrupted, !self.startsAtFirstCall,
+            self.deliveryCount == deliveriesBefore,
+            await self.cluster.hasNoRequests(since: requestsBefore)
+        {
+            self.progress.console.warnOfNoRequests()
+        }
+    }
 
     /// Starts the traffic, and the steps that wait for its requests.
     private func startTrafficAndWaitingSteps() async throws(ClusterError) {
@@ -333,7 +339,10 @@ import UserText
         return false
     }
 
-    private func waitForFirstRequest() async {
+    private var deliveryCount: Int { self.deployment?.messages.deliveryCount ?? 0 }
+
+    /// Waits until the program uses an item, or functions have got this number of messages.
+    private func waitForFirstRequest(or deliveries: Int) async {
         let timeout: Nanoseconds = .seconds(10)
         let deadline = self.plan.isHeld ? .max : self.loop.now + Self.firstCallTimeout
         var reportedAt = self.loop.now
@@ -343,10 +352,16 @@ import UserText
                 self.events.firstRequest = first
                 return
             }
+            guard self.deliveryCount < deliveries else {
+                self.events.firstRequest = self.loop.now
+                return
+            }
             if self.application != nil, self.program?.end != nil || self.loop.now > deadline {
                 await self.loop.sleep(milliseconds: LiveVerdictPublisher.recordingDelay / 1_000_000)
                 self.live.poll()
-                guard self.live.firstRequest ?? self.events.firstRequest == nil else { continue }
+                guard self.live.firstRequest ?? self.events.firstRequest == nil,
+                    self.deliveryCount < deliveries
+                else { continue }
                 self.events.probeProblem =
                     "the program itself read and wrote no item, so no fault was injected; if it "
                     + "calls a service, add a router or a probe"

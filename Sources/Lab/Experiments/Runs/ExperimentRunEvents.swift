@@ -23,6 +23,8 @@ struct StepResult: Sendable {
     var fault: String?
     /// The step's effect, such as the number of requests that it hit.
     var outcome: String?
+    /// Whether the fault made a function get a message twice, which the history does not show.
+    var hasDuplicatedMessages = false
     /// Why it failed, or was not taken.
     var problem: String?
     /// For an FIS template, the stop condition or assertion that the program triggered.
@@ -66,6 +68,7 @@ struct ExperimentRunEvents: Sendable {
     var services: [ServiceCopyOutcome] = []
     /// The reason that the services may not have followed the faults, if any.
     var applicationProblem: String?
+    var unappliedSettings = UnappliedSettings()
     var verify: VerifyOutcome?
     var journeys: RunReport.Journeys?
     /// The calls of the journeys that the report may show, by their numbers.

@@ -2,9 +2,11 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import FaultModel
+import Functions
 import JSON
 import LabKit
 import Primitives
+import RequestFaults
 import Services
 
 /// Executes the steps of a run and heals their faults.
@@ -37,6 +39,8 @@ import Services
     var load: LoadGenerator?
     /// The operator, who also executes the steps that switch a region.
     var failoverOperator: FailoverOperator?
+    /// The part of `duplicate-delivery` that the run applies itself; nil without services.
+    var duplicator: MessageDuplicator?
 
     private static let silentMax = 5
     private static let faultCheckInterval: Nanoseconds = .milliseconds(100)
@@ -153,7 +157,18 @@ import Services
         // counts that wait as latency.
         let isTimed = step.barrier == nil || self.load != nil
         if isTimed { self.results[index].dueAt = due }
-        let fault = try await self.cluster.callControlAPI(SupervisorAPI.injectFault, request)
+        let fault: FaultStatus
+        if case .request(let options) = request.spec,
+            RequestFaultEffect(rawValue: options.effect) == .duplicateDelivery
+        {
+            self.duplicator?.start(step: index, selecting: options.selector, at: due)
+        }
+        do {
+            fault = try await self.cluster.callControlAPI(SupervisorAPI.injectFault, request)
+        } catch {
+            _ = self.duplicator?.end(step: index)
+            throw error
+        }
         if isTimed { self.results[index].startDelay = fault.startDelayMs.map { .milliseconds($0) } }
         self.results[index].fault = fault.id
         self.results[index].proof = JSONValue(encoding: fault.measurements)
@@ -207,13 +222,15 @@ import Services
     /// Heals the fault of a step, and records its hits; `reason` says why that is early.
     func endFault(_ index: Int, because reason: String?) async {
         guard let id = self.results[index].fault else { return }
+        let duplicates = self.duplicator?.end(step: index) ?? 0
+        self.results[index].hasDuplicatedMessages = duplicates > 0
         // Healing a fault that has already ended fails.
         let report = try? await self.cluster
             .callControlAPI(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
         if self.results[index].step.selectsRequests {
             let hits = report?.healed.first?.requests
             self.results[index].recordFaultHits(
-                hits?.hitCount,
+                duplicates > 0 ? duplicates + (hits?.hitCount ?? 0) : hits?.hitCount,
                 reasonIfNone: hits?.unknown ?? hits?.skipReason
             )
         }

@@ -11,6 +11,8 @@ struct CopyPackager {
     /// The copy's variables.
     let environment: ClientEnvironment
     let folder: String
+    /// See ``HostManifest/eventPort``.
+    let eventPort: UInt16
 
     private static let endpointPrefix = "AWS_ENDPOINT_URL"
     private static let proxyVariables = ["http_proxy", "https_proxy", "all_proxy", "no_proxy"]
@@ -43,21 +45,35 @@ struct CopyPackager {
             )
         }
         var functions = stack.functions
+        let triggered = stack.triggeredFunctions
         for index in functions.indices {
             try self.writeInlineCode(of: &functions[index], number: index)
+            functions[index].startsOnDemand = !triggered.contains(functions[index].id)
             functions[index].command = self.makeCommand(of: functions[index])
             functions[index].variables =
                 self.makeVariables(of: functions[index], endpoint: endpoints[functions[index].id])
+            try self.addTemporaryFolder(to: &functions[index], number: index)
         }
         return HostManifest(
             region: self.region,
             port: port,
             invocationPort: self.environment.invocationPort,
+            eventPort: self.eventPort,
             concurrency: self.service.settings.concurrency,
             functions: functions,
             routes: stack.routes,
             removedVariables: self.removedVariables
         )
+    }
+
+    /// Keeps a function from finding the temporary files of another function or region.
+    private func addTemporaryFolder(to function: inout FunctionDefinition, number: Int)
+        throws(FileError)
+    {
+        guard self.service.service.environment["TMPDIR"] == nil else { return }
+        let folder = "\(Self.archivesFolder(in: self.folder))/tmp-\(number)"
+        try Files.createDirectory(folder)
+        function.variables["TMPDIR"] = function.variables["TMPDIR"] ?? folder
     }
 
     private func writeInlineCode(of function: inout FunctionDefinition, number: Int)
@@ -111,7 +127,7 @@ struct CopyPackager {
 
     /// The inherited variables that bypass the function's guard, unless the service sets them.
     ///
-    /// The gateway's Lambda endpoint has no `Invoke`, so such a call counts as not provided.
+    /// The gateway's Lambda endpoint has no `Invoke`, which the function's own port serves.
     private var removedVariables: [String] {
         let names = self.environment.lines.map { String($0.prefix { $0 != "=" }) }
         return names.filter { name in
@@ -144,8 +160,10 @@ struct CopyPackager {
         for name in ["no_proxy", "NO_PROXY"] where self.service.service.environment[name] == nil {
             variables[name] = "127.0.0.1,localhost,::1"
         }
-        if variables["TZ"] == nil, self.service.service.environment["TZ"] == nil {
-            variables["TZ"] = ":UTC"
+        // Few machines have Lambda's locale, and `LC_ALL` still gives its encoding.
+        for (name, value) in ["TZ": ":UTC", "LANG": "en_US.UTF-8", "LC_ALL": "C.UTF-8"]
+        where variables[name] == nil && self.service.service.environment[name] == nil {
+            variables[name] = value
         }
         // Lambda does not set this for a custom runtime.
         if let name = function.runtimeName, !name.hasPrefix("provided") {

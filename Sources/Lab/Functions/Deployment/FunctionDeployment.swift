@@ -3,9 +3,11 @@ public import CommandKit
 import ControlAPI
 import EventLoop
 public import ExperimentMetrics
+import JSON
 public import LabKit
 import Redaction
 public import Services
+import TableTemplates
 public import Topology
 import UserText
 
@@ -19,6 +21,10 @@ import UserText
         var invocationPort: UInt16
         /// The URLs and ARNs of the stack's resources in emulators.
         var addresses: [String: String]
+        /// The queues whose dead-letter queues did not exist yet.
+        var unconnectedQueues: [ProvidedResource]
+        /// Receives the asynchronous invocations of the copy's functions.
+        var eventServer: RequestServer
     }
 
     public let storedValues: StoredValueCreator
@@ -57,7 +63,8 @@ import UserText
             return nil
         }
         let creator = self.makeCreator(in: copy.region)
-        let addresses = try await creator.create(service.stacks[copy.region]?.resources ?? [])
+        let resources = self.listResources(of: service, in: copy.region)
+        let addresses = try await creator.create(resources)
         var stack: FunctionStack
         do {
             stack = try service.readStack(
@@ -73,25 +80,21 @@ import UserText
             stack.omissions.append("\(resource.service.rawValue.uppercased()) \(resource.name)")
         }
         stack.omissions += try await self.storedValues.create(stack, in: copy.region)
-        var endpoints: [String: UInt16] = [:]
-        for function in stack.functions {
-            // The meters treat the requests of a trigger as background work.
-            let servesCustomers = stack.routes.contains { $0.function == function.id }
-            let owner = servesCustomers ? copy.service : GatewayAPI.Caller.triggerAppID
-            endpoints[function.id] =
-                try await self.application.openEndpoint(
-                    for: "\(owner)/\(function.id)",
-                    in: copy.region,
-                    tableRegions: function.tableRegions
-                )
+        for (index, function) in stack.functions.enumerated()
+        where UnappliedSetting.accepts(service.ignoredSettings, name: function.id + ".Role") {
+            stack.functions[index].role = nil
+            if function.role != nil { stack.omissions.append("the role of \(function.id)") }
         }
+        let endpoints = try await self.openEndpoints(of: stack, for: copy)
+        let eventServer = try self.openEventServer(forCopy: self.copies.count)
         let folder =
             Files.parentDirectory(of: Files.absolutePath(copy.logPath)) + "/\(copy.name).functions"
         let manifest = try CopyPackager(
             service: service,
             region: copy.region,
             environment: environment,
-            folder: folder
+            folder: folder,
+            eventPort: eventServer.port
         )
         .write(stack, port: copy.port, endpoints: endpoints)
         environment = HostManifest.payload.add(manifest, to: environment)
@@ -102,18 +105,69 @@ import UserText
                 stack: stack,
                 folder: folder,
                 invocationPort: environment.invocationPort,
-                addresses: addresses
+                addresses: addresses,
+                unconnectedQueues: await creator.setRedrivePolicies(of: resources),
+                eventServer: eventServer
             )
         )
         let words = [AtollBinary.ownPath, FunctionHost.command, folder]
         return "exec " + words.map(TextEscaper.quoteForShellScript).joined(separator: " ")
     }
 
+    /// Returns a stack's resources; a template's own definition replaces an assumed one.
+    private func listResources(of service: FunctionService, in region: String) -> [ProvidedResource]
+    {
+        let declared = self.services.flatMap { $0.stacks[region]?.resources ?? [] }
+            .filter { !$0.isAssumed }
+        return (service.stacks[region]?.resources ?? []).map { resource in
+            resource.isAssumed ? declared.first { $0.key == resource.key } ?? resource : resource
+        }
+    }
+
+    /// Returns the port of each function's own DynamoDB endpoint.
+    private func openEndpoints(of stack: FunctionStack, for copy: ServiceCopyOutcome)
+        async throws(ClusterError) -> [String: UInt16]
+    {
+        let (routed, triggered) = (Set(stack.routes.map(\.function)), stack.triggeredFunctions)
+        var endpoints: [String: UInt16] = [:]
+        for function in stack.functions {
+            // The meters treat the requests of a trigger as background work.
+            let isBackground = triggered.contains(function.id) && !routed.contains(function.id)
+            let owner =
+                isBackground || routed.isEmpty ? GatewayAPI.Caller.triggerAppID : copy.service
+            let name = "\(owner)/\(function.id)"
+            endpoints[function.id] =
+                try await self.application.openEndpoint(
+                    for: name,
+                    in: copy.region,
+                    role: function.role
+                )
+        }
+        return endpoints
+    }
+
+    private func openEventServer(forCopy index: Int) throws(ClusterError) -> RequestServer {
+        do throws(LoopError) {
+            return try RequestServer(on: self.cluster.loop) { [weak self] request, pending in
+                let payload: JSONValue? =
+                    request.body.isEmpty ? [:] : try? JSONValue(parsing: request.body)
+                guard let self, let payload else {
+                    return pending.respond(OutgoingResponse(status: 400))
+                }
+                let isQueued = self.makeConnector(for: self.copies[index])
+                    .invokeLater(String(request.path.dropFirst()), with: payload)
+                pending.respond(OutgoingResponse(status: isQueued ? 202 : 404))
+            }
+        } catch {
+            throw ClusterError(error)
+        }
+    }
+
     private func makeCreator(in region: String) -> ResourceCreator {
         ResourceCreator(
             region: region,
             providers: self.application.providerVariables(in: region),
-            client: HTTPClient(self.cluster.loop)
+            loop: self.cluster.loop
         )
     }
 
@@ -141,16 +195,22 @@ import UserText
         var feeds: [[QueueFeed]] = []
         for connector in connectors { feeds.append(await connector.findMissingFeeds()) }
         for (index, connector) in connectors.enumerated() {
+            let unconnected = self.copies[index].unconnectedQueues
+            for queue in await connector.creator.setRedrivePolicies(of: unconnected) {
+                self.leaveOut("the dead-letter queue of \(queue.name)", ofCopy: index)
+            }
             for (number, feed) in feeds[index].enumerated() {
                 do { try await connector.connect(feed, number: number) } catch {
-                    self.copies[index].stack.omissions.append(
+                    self.leaveOut(
                         "the route from the \(feed.route.name) to the queue \(feed.queue) "
-                            + "(\(error.reason))"
+                            + "(\(error.reason))",
+                        ofCopy: index,
+                        isNeeded: connector.creator.port(of: feed.route.service) != nil
                     )
                 }
             }
             for (number, source) in self.copies[index].stack.messageSources.enumerated() {
-                do { try await connector.start(source, number: number, in: self.messages) } catch {
+                do { try await connector.start(source, number: number) } catch {
                     try self.leaveOut(source, ofCopy: index, because: error.reason)
                 }
             }
@@ -158,19 +218,22 @@ import UserText
     }
 
     private func makeConnector(for copy: Copy) -> MessageConnector {
-        var stack = copy.stack
-        // A queue may belong to another service's template.
-        for other in self.copies where other.region == copy.region {
-            stack.queueAttributes.merge(other.stack.queueAttributes) { own, _ in own }
-        }
-        return MessageConnector(
+        MessageConnector(
             service: copy.service,
-            stack: stack,
+            stack: copy.stack,
             creator: self.makeCreator(in: copy.region),
+            addresses: copy.addresses,
             invocationPort: copy.invocationPort,
+            delivery: self.messages,
             application: self.application,
             loop: self.cluster.loop
         )
+    }
+
+    /// Lists a part that the emulator did not accept, which excludes a pass if the run needs it.
+    private func leaveOut(_ part: String, ofCopy index: Int, isNeeded: Bool = true) {
+        self.copies[index].stack.omissions.append(part)
+        if isNeeded { self.undeliveredSources.insert("\(self.copies[index].service.name)/\(part)") }
     }
 
     /// Lists a template's source as not run; a handler cannot run without its source.
@@ -196,12 +259,9 @@ import UserText
         var missing: [StreamEventSource] = []
         var found: Set<String> = []
         for (index, copy) in self.copies.enumerated() {
+            let connector = self.makeConnector(for: copy)
             for source in copy.stack.streams {
-                if try await self.subscriptions.subscribe(
-                    source,
-                    in: copy.region,
-                    copyPort: copy.invocationPort
-                ) {
+                if try await self.subscriptions.subscribe(source, through: connector) {
                     found.insert(source.table)
                     continue
                 }
@@ -222,6 +282,7 @@ import UserText
     /// Ends the stream events and the messages; pass true if the cluster outlives the run.
     public func stop(deletesTriggers: Bool) async {
         await self.subscriptions.stop(deletesTriggers: deletesTriggers)
+        for copy in self.copies { copy.eventServer.close() }
         self.messageOutcomes = await self.messages.stop(thaw: self.application.thawProviders)
         self.consumerWarnings =
             await self.describeIdleConsumers()
@@ -286,7 +347,8 @@ import UserText
 
     /// Sentences about the incidents of the functions.
     public var warnings: [String] {
-        self.consumerWarnings + self.storedValues.rejections.sorted()
+        FunctionNotices.describeDenials(self.application.denials) + self.consumerWarnings
+            + self.storedValues.rejections.sorted()
             + self.services.flatMap { service in
                 let copies = self.copies.filter { $0.service.name == service.name }
                 return FunctionNotices.describeIncidents(

@@ -14,26 +14,41 @@ enum FunctionNotices {
     {
         var seen: Set<String> = []
         let omissions = stacks.flatMap(\.omissions).filter { seen.insert($0).inserted }
-        var notes =
+        var notes: [String] =
             omissions.isEmpty
             ? []
             : [
                 "Atoll does not run these parts of \(service.name): "
                     + "\(FunctionService.list(omissions))."
             ]
-        let placeholders = stacks.flatMap(\.placeholders).filter {
-            seen.insert("$" + $0.key).inserted
-        }
-        for (name, reason) in placeholders.sorted(by: <) {
+        if stacks.contains(where: \.lacksPermissions) {
             notes.append(
-                "The variable \(name) of \(service.name) has a placeholder, because "
-                    + TextEscaper.escapeForTerminal(reason, max: 300)
+                "The template of \(service.name) gives its functions no permissions. Atoll allowed "
+                    + "all their requests, which AWS would not."
+            )
+        } else if stacks.contains(where: { !$0.resources.isEmpty }) {
+            notes.append(
+                "Atoll judged the roles of \(service.name) only for tables and invocations, and "
+                    + "not for emulated services."
             )
         }
         return notes
-            + stacks.flatMap(\.denials).sorted().prefix(self.warningsPerKindMax).map {
-                TextEscaper.escapeForTerminal($0, max: 1_000)
-            }
+    }
+
+    /// Describes the requests that roles denied, given the messages by the function's name.
+    static func describeDenials(_ denials: [String: [String]]) -> [String] {
+        // One function must not use up the room of the others.
+        let share = max(1, self.warningsPerKindMax / max(1, denials.count))
+        return denials.sorted { $0.key < $1.key }.flatMap { name, messages in
+            messages.prefix(share).map { self.describeDenial(of: name, $0) }
+        }.prefix(self.warningsPerKindMax).map { $0 }
+    }
+
+    private static func describeDenial(of function: String, _ message: String) -> String {
+        TextEscaper.escapeForTerminal(
+            "The role of \(function) denied a request, as on AWS: \(message)",
+            max: 1_000
+        )
     }
 
     static let shortenedRetries =
@@ -110,6 +125,7 @@ enum FunctionNotices {
         case .unprovided:
             return "\(name) called \(subject), which nothing provides, so the call failed. "
                 + "To emulate an AWS service, add a service with the key provides."
+        case .denied: return self.describeDenial(of: incident.function, incident.subject)
         case .omittedRoute:
             return "\(subject) got HTTP 501, because Atoll does not run its integration."
         case .unusedClaims:

@@ -19,6 +19,8 @@ public struct FunctionService: Sendable {
     private(set) var stacks: [String: FunctionStack] = [:]
     /// The names that the functions get for the tables of their templates.
     public var tables = DeployedTables()
+    /// The entries of the experiment's `ignore`, which can also switch off a function's role.
+    public var ignoredSettings: [String] = []
 
     /// Reads and checks a service's template or handler; returns nil for a service with a command.
     ///
@@ -106,6 +108,7 @@ public struct FunctionService: Sendable {
                 unable.insert(function.id)
             }
             stack.leaveOutSources { unable.contains($0.function) }
+            stack.functions.removeAll { unable.contains($0.id) }
             return stack
         }
     }
@@ -124,7 +127,7 @@ public struct FunctionService: Sendable {
         let isREST = self.settings.payload == .version1
         var stack = FunctionStack(functions: [function])
         if let source = self.settings.eventSource {
-            stack.add(source, of: function.id)
+            stack.add(source, of: function)
             return stack
         }
         stack.routes = (isREST ? ["/", "/{proxy+}"] : [HTTPRoute.defaultPath]).map {
@@ -152,13 +155,14 @@ public struct FunctionService: Sendable {
         }
         for region in self.service.regions {
             guard let stack = self.stacks[region] else { continue }
-            guard !stack.functions.isEmpty else {
+            guard !stack.triggeredFunctions.isDisjoint(with: stack.functions.map(\.id)) else {
+                let parts = stack.omissions + stack.unappliedSettings.map(\.name)
                 throw UsageError(
                     "\(self.name) has no function in \(region) that an HTTP route, "
                         + "a DynamoDB stream, a message or a schedule invokes",
-                    hint: stack.omissions.isEmpty
+                    hint: parts.isEmpty
                         ? "Check the template, or limit the service with the key regions."
-                        : "Atoll does not run " + Self.list(stack.omissions) + "."
+                        : "Atoll does not run " + Self.list(parts) + "."
                 )
             }
             for function in stack.functions {
@@ -201,17 +205,28 @@ public struct FunctionService: Sendable {
 
 extension FunctionStack {
     /// Adds the source of the key `event-source`, with AWS's default settings.
-    fileprivate mutating func add(_ source: FunctionSettings.EventSource, of function: String) {
+    fileprivate mutating func add(
+        _ source: FunctionSettings.EventSource,
+        of function: FunctionDefinition
+    ) {
         let origin: MessageSource.Origin =
             switch source.kind {
             case .queue: .queue(source.name, QueueMapping())
             case .topic: .route(.topic(source.name, attributes: [:]))
             case .bus: .route(.bus(source.name, pattern: ["source": [["prefix": ""]]], target: [:]))
             }
-        let added = MessageSource(function: function, origin: origin)
+        let added = MessageSource(function: function.id, origin: origin)
         self.messageSources.append(added)
-        if let service = added.service {
-            self.resources.append(ProvidedResource(service: service, name: source.name))
+        guard let service = added.service else { return }
+        var resource = ProvidedResource(service: service, name: source.name, isAssumed: true)
+        if source.name.hasSuffix(".fifo") {
+            resource.attributes["ContentBasedDeduplication"] = "true"
         }
+        // Lambda accepts no queue whose visibility timeout is shorter than the function's timeout.
+        let seconds = Int((function.timeout + .seconds(1) - 1) / .seconds(1))
+        if service == .sqs, seconds > EmulatedQueue.defaultVisibilitySeconds {
+            resource.attributes["VisibilityTimeout"] = String(seconds)
+        }
+        self.resources.append(resource)
     }
 }

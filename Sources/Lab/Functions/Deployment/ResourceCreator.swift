@@ -12,7 +12,10 @@ import UserText
     let region: String
     /// The variables that name the emulators' endpoints.
     let providers: [String: String]
-    let client: HTTPClient
+    let loop: EventLoop
+    private var client: HTTPClient { HTTPClient(self.loop) }
+
+    private static let redriveKey = "RedrivePolicy"
 
     func isProvided(_ resource: ProvidedResource) -> Bool { self.port(of: resource.service) != nil }
 
@@ -52,8 +55,40 @@ import UserText
                 text[$0.upperBound...].prefix { $0 != "<" }
             }
             addresses[resource.key] = response.json?["QueueUrl"]?.string ?? topic.map(String.init)
+            var attributes = resource.attributes
+            attributes[Self.redriveKey] = nil
+            guard resource.service == .sqs,
+                let reason = await self.setAttributes(attributes, ofQueue: resource.name)
+            else { continue }
+            throw ClusterError(
+                "the service that provides sqs in \(self.region) did not accept the attributes of "
+                    + TextEscaper.escapeForTerminal(resource.name),
+                hint: TextEscaper.escapeForTerminal(reason, max: 500)
+            )
         }
         return addresses
+    }
+
+    /// Connects queues to their dead-letter queues, and returns those for which that failed.
+    func setRedrivePolicies(of resources: [ProvidedResource]) async -> [ProvidedResource] {
+        var failed: [ProvidedResource] = []
+        for queue in resources {
+            let policy = queue.attributes.filter { $0.key == Self.redriveKey }
+            if await self.setAttributes(policy, ofQueue: queue.name) != nil { failed.append(queue) }
+        }
+        return failed
+    }
+
+    /// Returns the emulator's reason if it rejects the attributes.
+    private func setAttributes(_ attributes: [String: String], ofQueue name: String) async
+        -> String?
+    {
+        guard !attributes.isEmpty, let port = self.port(of: .sqs) else { return nil }
+        let client = EmulatorClient(region: self.region, port: port, loop: self.loop)
+        do { _ = try await EmulatedQueue(name, attributes: attributes, in: client) } catch {
+            return error.reason
+        }
+        return nil
     }
 
     /// Returns whether each of the queues holds messages, by its URL; omits those without a reply.
@@ -81,8 +116,7 @@ import UserText
     private func makeRequest(to service: ProvidedResource.Service, port: UInt16)
         -> HTTPRequestBuilder
     {
-        let name = service == .eventbridge ? "events" : service.rawValue
-        return Self.makeRequest(to: name, in: self.region, port: port)
+        Self.makeRequest(to: service.signingName, in: self.region, port: port)
     }
 
     static func makeRequest(to signingName: String, in region: String, port: UInt16)
@@ -108,9 +142,8 @@ import UserText
             request.setHeader("X-Amz-Target", "AmazonSQS.CreateQueue")
             request.setHeader("Content-Type", "application/x-amz-json-1.0")
             var json: JSONValue = ["QueueName": .string(resource.name)]
-            if isFIFO {
-                json["Attributes"] = ["FifoQueue": "true", "ContentBasedDeduplication": "true"]
-            }
+            // With any other attribute, the request would fail for a queue that exists.
+            if isFIFO { json["Attributes"] = ["FifoQueue": "true"] }
             return request.serialize(body: json.serialized())
         case .eventbridge:
             request.setHeader("X-Amz-Target", "AWSEvents.CreateEventBus")
@@ -119,12 +152,10 @@ import UserText
             return request.serialize(body: json.serialized())
         case .sns:
             request.setHeader("Content-Type", "application/x-www-form-urlencoded")
-            body = "Action=CreateTopic&Version=2010-03-31&Name=\(name)"
-            guard isFIFO else { break }
-            for (number, key) in [(1, "FifoTopic"), (2, "ContentBasedDeduplication")] {
-                body +=
-                    "&Attributes.entry.\(number).key=\(key)&Attributes.entry.\(number).value=true"
-            }
+            var attributes = resource.attributes
+            attributes["FifoTopic"] = isFIFO ? "true" : nil
+            let parameters = ["Name": resource.name]
+            body = EmulatorClient.encodeSNSCall("CreateTopic", parameters, attributes: attributes)
         case .s3:
             request.method = "PUT"
             request.target = "/" + name

@@ -26,11 +26,8 @@ import UserText
         self.client = HTTPClient(loop)
     }
 
-    /// Returns the values that all services' stacks put into a region, replicas first.
     private func values(in region: String) -> [StoredValue] {
-        let stacks = self.services.flatMap { $0.stacks.sorted { $0.key < $1.key } }
-        return stacks.flatMap(\.value.storedValues).filter { $0.replicaRegions.contains(region) }
-            + stacks.filter { $0.key == region }.flatMap(\.value.storedValues)
+        FunctionService.storedValues(of: self.services, in: region)
     }
 
     /// Adds the values of a region's dynamic references to the addresses of its resources.

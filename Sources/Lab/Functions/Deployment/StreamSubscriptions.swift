@@ -15,6 +15,8 @@ import UserText
 @MainLoop final class StreamSubscriptions {
     /// The end of the path of each trigger's address, which marks the trigger as a run's.
     private static let addressSuffix = "/invocations/atoll-run"
+    /// The path at which a trigger reports the batches that it discards.
+    private static let failurePath = FunctionHost.invocationPrefix + "on-failure"
     private static let retryDelay: Nanoseconds = .milliseconds(100)
 
     private let cluster: TestClusterHandle
@@ -26,9 +28,10 @@ import UserText
     init(_ cluster: TestClusterHandle) { self.cluster = cluster }
 
     /// Creates a trigger; returns false if the region has no such table.
-    func subscribe(_ source: StreamEventSource, in region: String, copyPort: UInt16)
+    func subscribe(_ source: StreamEventSource, through connector: MessageConnector)
         async throws(ClusterError) -> Bool
     {
+        let (region, copyPort) = (connector.creator.region, connector.invocationPort)
         let port = self.api.gatewayPort(of: region)
         if self.servers.isEmpty, !self.cluster.isOwn { await self.deleteAbandonedTriggers() }
         let subject = "the stream event of \(source.function) in \(region)"
@@ -47,8 +50,16 @@ import UserText
         }
         let server: RequestServer
         do throws(LoopError) {
-            server = try RequestServer(on: self.loop) { [weak self] in
-                self?.forward($0, $1, to: copyPort)
+            server = try RequestServer(on: self.loop) { [weak self] request, pending in
+                guard request.path == Self.failurePath, let destination = source.onFailure else {
+                    self?.forward(request, pending, to: copyPort)
+                    return
+                }
+                let record = (try? JSONValue(parsing: request.body)) ?? .null
+                MainLoop.startTask {
+                    let isSent = await connector.send(record, to: destination)
+                    pending.respond(OutgoingResponse(status: isSent ? 200 : 502))
+                }
             }
         } catch {
             throw ClusterError(error)
@@ -60,6 +71,10 @@ import UserText
             "http://localhost:\(server.port)\(FunctionHost.invocationPrefix)"
                 + "\(source.function)\(Self.addressSuffix)"
         )
+        if source.onFailure != nil {
+            let address = "http://localhost:\(server.port)\(Self.failurePath)"
+            body["DestinationConfig"] = ["OnFailure": ["Destination": .string(address)]]
+        }
         let response = await self.api.call("POST", body: body, in: region)
         guard let id = response?["UUID"]?.string else {
             let reason = response?.errorMessage ?? "the region did not respond"
@@ -105,7 +120,8 @@ import UserText
             host: "localhost"
         )
         .serialize(body: request.body)
-        self.loop.sendHTTPRequest(bytes, port: port, timeout: .seconds(900)) { [weak self] result in
+        let timeout = EmulatorClient.patientTimeout
+        self.loop.sendHTTPRequest(bytes, port: port, timeout: timeout) { [weak self] result in
             guard let response = try? result.get(), response.status != 429 else {
                 self?.loop.startTimer(afterNanoseconds: Self.retryDelay) {
                     self?.forward(request, pending, to: port)

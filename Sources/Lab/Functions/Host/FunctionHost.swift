@@ -15,6 +15,8 @@ struct HostManifest: Codable, Sendable {
     var port: UInt16
     /// The port on which the copy receives stream events.
     var invocationPort: UInt16
+    /// The port on which the run receives the copy's asynchronous invocations.
+    var eventPort: UInt16
     /// The most processes of one function.
     var concurrency: Int
     var functions: [FunctionDefinition]
@@ -82,8 +84,10 @@ public final class FunctionHost {
         for function in manifest.functions {
             let pool = FunctionPool(function, of: manifest, incidents: self.incidents, on: loop)
             self.pools[function.id] = pool
-            self.coldPools.append(pool)
+            if !function.startsOnDemand { self.coldPools.append(pool) }
         }
+        let api = InvokeAPI(pools: self.pools, manifest: manifest, loop: loop)
+        for pool in self.pools.values { pool.invokeAPI = api }
     }
 
     private func exit(because reason: String) -> Never {
@@ -205,16 +209,6 @@ public final class FunctionHost {
         guard request.method == "POST", let pool = self.pools[String(id)] else {
             return pending.respond(OutgoingResponse(status: 404))
         }
-        var invocation = Invocation(caller: pending) { result in
-            switch result {
-            case .returned(let body): pending.respond(OutgoingResponse(status: 200, body: body))
-            case .throttled: pending.respond(OutgoingResponse(status: 429))
-            case .failed(let body):
-                let headers = [("X-Amz-Function-Error", "Unhandled")]
-                pending.respond(OutgoingResponse(status: 200, headers: headers, body: body))
-            }
-        }
-        invocation.event = request.body
-        pool.invoke(invocation)
+        InvokeAPI.invoke(pool, request, pending)
     }
 }

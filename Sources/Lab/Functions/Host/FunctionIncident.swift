@@ -11,6 +11,8 @@ struct FunctionIncident: Codable, Hashable, Sendable {
         case lateHealthCheck
         /// The function called the AWS service or the host in `subject`, which nothing provides.
         case unprovided
+        /// The function's role denied an invocation, with the message in `subject`.
+        case denied
         /// A customer called the route in `subject`, which Atoll does not run.
         case omittedRoute
         /// A journey gave claims to the route in `subject`, which has no authorizer for them.

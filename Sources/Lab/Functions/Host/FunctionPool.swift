@@ -18,6 +18,8 @@ final class FunctionPool {
     let manifest: HostManifest
     let incidents: IncidentLog
     let loop: EventLoop
+    /// The API through which the processes invoke the copy's functions.
+    var invokeAPI: InvokeAPI?
     private var processes: [FunctionProcess] = []
     /// The invocations that wait for Atoll's limit.
     private var held: [Invocation] = []
@@ -25,6 +27,8 @@ final class FunctionPool {
     private var admitted: [Invocation] = []
     /// The shortest time that a process has needed to start.
     private var coldStartTime = Nanoseconds.max
+    /// The number of environments that a timeout or a crash has reset, and that have no process.
+    private var resetCount = 0
     private var retry: LoopTimer?
     /// Receives the end of the first process's initialization, with the error if it failed.
     private var onWarm: ((String?) -> Void)?
@@ -158,8 +162,13 @@ final class FunctionPool {
         if let first = self.admitted.first { self.charge(processorWait, to: first) }
     }
 
+    /// Records that Lambda would initialize an environment again, within its next invocation.
+    func recordReset() { self.resetCount += 1 }
+
     private func startProcess(hasTimeout: Bool) {
-        let timeout = hasTimeout ? Self.initializationTime + self.function.timeout : nil
+        let allowance = self.resetCount > 0 ? 0 : Self.initializationTime
+        self.resetCount = max(0, self.resetCount - 1)
+        let timeout = hasTimeout ? allowance + self.function.timeout : nil
         self.processes.append(FunctionProcess(in: self, initializationTimeout: timeout))
     }
 

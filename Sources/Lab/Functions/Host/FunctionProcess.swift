@@ -4,13 +4,12 @@ import JSON
 import OperatingSystem
 import Primitives
 import Services
-import SkippingClock
 import Topology
 
 /// One execution environment: a process, and the port on which it calls Lambda's Runtime API.
 ///
 /// The same port is the process's endpoint for all AWS services that nothing provides, and its
-/// proxy for all hosts outside this machine. It rejects those requests.
+/// proxy for all hosts outside this machine. It rejects those requests, except for ``InvokeAPI``.
 final class FunctionProcess {
     enum State {
         case initializing
@@ -26,6 +25,8 @@ final class FunctionProcess {
     static let payloadBytesMax = 6_291_556
     /// The largest request that is read, so that an oversized result is reported as such.
     private static let requestBytesMax = 128 << 20
+    /// A shorter wait for a processor extends no timeout, so that the extensions end.
+    private static let extensionMin: Nanoseconds = .milliseconds(10)
     private static let prefix = "/2018-06-01/runtime/"
 
     private(set) var state = State.initializing
@@ -35,8 +36,9 @@ final class FunctionProcess {
     private var freezer: ProcessFreezer?
     private var timer: LoopTimer?
     private let startedAt: Nanoseconds
-    /// The part of the process's wait for a processor that is already accounted for.
-    private var countedWait: Nanoseconds = 0
+    private var waitMeter: ProcessorWaitMeter?
+    /// The wait for a processor by which a timeout was extended, and that nothing was charged yet.
+    private var extendedWait: Nanoseconds = 0
     private var function: FunctionDefinition { self.pool.function }
 
     /// Starts the process; `initializationTimeout` is nil if the caller has its own.
@@ -61,6 +63,7 @@ final class FunctionProcess {
                 self?.end(.crash, type: "Runtime.ExitError", message: "its process ended (\(exit))")
             }
             (self.child, self.freezer) = (child, ProcessFreezer(leader: child.pid))
+            self.waitMeter = ProcessorWaitMeter(pid: child.pid)
         } catch {
             // The pool has not stored this process yet.
             self.timer = pool.loop.startTimer(afterNanoseconds: 0) {
@@ -96,9 +99,7 @@ final class FunctionProcess {
         self.freezer?.thaw()
         self.startTimer(self.function.timeout)
         let now = LocalTimeFormat.now
-        let arn =
-            "arn:aws:lambda:\(self.pool.manifest.region):\(EmulatedAccount.id):function:"
-            + self.function.name
+        let arn = self.function.arn(in: self.pool.manifest.region)
         // An unsampled trace keeps the X-Ray SDK from sending segments.
         let trace =
             "Root=1-\(String(now / 1_000_000_000, radix: 16))-"
@@ -111,11 +112,17 @@ final class FunctionProcess {
         next.respond(OutgoingResponse(status: 200, headers: headers, body: invocation.event))
     }
 
-    private func startTimer(_ timeout: Nanoseconds) {
+    /// Ends the process after a timeout, which excludes its wait for a processor.
+    private func startTimer(_ timeout: Nanoseconds, remaining: Nanoseconds? = nil) {
         self.timer?.cancel()
-        self.timer = self.pool.loop.startTimer(afterNanoseconds: timeout) { [weak self] in
+        let delay = remaining ?? timeout
+        self.timer = self.pool.loop.startTimer(afterNanoseconds: delay) { [weak self] in
+            guard let self else { return }
+            let wait = min(delay, self.waitMeter?.take() ?? 0)
+            self.extendedWait += wait
+            guard wait < Self.extensionMin else { return self.startTimer(timeout, remaining: wait) }
             let message = "timed out after \(DisplayFormat.duration(timeout))"
-            self?.end(.timeout, type: "Sandbox.Timedout", message: message)
+            self.end(.timeout, type: "Sandbox.Timedout", message: message)
         }
     }
 
@@ -126,12 +133,9 @@ final class FunctionProcess {
 
     /// Returns the process's wait for a processor since the previous call.
     private func takeProcessorWait() -> Nanoseconds {
-        // A skipping clock stands still during such a wait.
-        guard SharedClock.current == nil, let child = self.child, child.isOpen,
-            let total = SystemProcess(child.pid).processorWait, total > self.countedWait
-        else { return 0 }
-        defer { self.countedWait = total }
-        return total - self.countedWait
+        defer { self.extendedWait = 0 }
+        guard self.child?.isOpen == true else { return self.extendedWait }
+        return self.extendedWait + (self.waitMeter?.take() ?? 0)
     }
 
     /// Kills the process without reporting anything.
@@ -151,8 +155,10 @@ final class FunctionProcess {
         self.kill()
         switch former {
         case .initializing:
+            if kind == .timeout { self.pool.recordReset() }
             self.pool.handleInitializationFailure("\(type): \(message)", processorWait: wait)
         case .busy(let invocation):
+            self.pool.recordReset()
             self.pool.charge(wait, to: invocation)
             self.pool.incidents.record(kind, of: self.function.id, message: message)
             invocation.fail(type: type, message: message)
@@ -165,6 +171,7 @@ final class FunctionProcess {
 
     private func handle(_ request: IncomingRequest, _ pending: PendingResponse) {
         guard request.path.hasPrefix(Self.prefix) else {
+            if self.pool.invokeAPI?.serve(request, pending, from: self.pool) == true { return }
             let call = UnprovidedCall(request)
             let message = "called \(call.target), which nothing provides"
             self.pool.incidents.record(
@@ -192,7 +199,9 @@ final class FunctionProcess {
         case .initializing where path == "init/error":
             pending.respond(accepted)
             let error = Self.readError(request)
-            self.end(.initializationFailure, type: error.type, message: error.message)
+            // Node.js names a missing module and its importers on separate lines.
+            let message = error.message.split(whereSeparator: \.isNewline).joined(separator: " ")
+            self.end(.initializationFailure, type: error.type, message: message)
         case .busy(let invocation) where path == "invocation/\(invocation.id)/response":
             self.finish(invocation)
             guard request.body.count <= Self.payloadBytesMax else {

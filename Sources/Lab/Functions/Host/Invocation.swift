@@ -21,6 +21,9 @@ struct Invocation {
         var total: Nanoseconds { self.byLimit + self.byMachine }
     }
 
+    /// The header in which the run gives all attempts of one event the same ID, as Lambda does.
+    static let idHeader = "x-atoll-request-id"
+
     var id = Self.makeID()
     var event: [UInt8] = []
     /// Whether the router sent the request, and may move customers if the response is late.

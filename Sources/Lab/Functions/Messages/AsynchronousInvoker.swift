@@ -9,14 +9,15 @@ import Primitives
 import Services
 import Topology
 
-/// Lambda's queue of asynchronous invocations, for one topic, bus or schedule.
+/// Lambda's queue of asynchronous invocations, for one source other than a queue.
 ///
 /// The message of a topic or a bus stays leased in its queue until its last attempt has ended. The
 /// queue's depth is therefore the number of unfinished events.
 @MainLoop final class AsynchronousInvoker: MessageConsumer {
     private struct Event {
         var payload: JSONValue
-        /// The message in the queue; nil for a scheduled event.
+        let id = Invocation.makeID()
+        /// The message in the queue; nil for a scheduled event, or one from a function.
         var message: JSONValue?
         var receivedAt: Nanoseconds
         var attempts = 0
@@ -32,14 +33,22 @@ import Topology
 
     let invoker: FunctionInvoker
     let queue: EmulatedQueue?
-    var deadLetterQueue, failureDestination: EmulatedQueue?
     private let source: MessageSource
+    private let retries: AsynchronousRetries
+    private let connector: MessageConnector
     private let subscriptionID = Invocation.makeID()
     private var waiting: [Event] = [] { didSet { self.waitingChanges.notify() } }
     private let waitingChanges: ChangeNotifier
 
-    init(_ source: MessageSource, queue: EmulatedQueue?, invoker: FunctionInvoker) {
+    init(
+        _ source: MessageSource,
+        queue: EmulatedQueue?,
+        invoker: FunctionInvoker,
+        connector: MessageConnector
+    ) {
         (self.source, self.queue, self.invoker) = (source, queue, invoker)
+        self.retries = connector.stack.retries[source.function] ?? AsynchronousRetries()
+        self.connector = connector
         self.waitingChanges = ChangeNotifier(on: invoker.loop)
     }
 
@@ -78,8 +87,10 @@ import Topology
     private func poll(_ queue: EmulatedQueue) async {
         while !self.invoker.isStopped {
             let room = Self.eventsMax - self.waiting.count
+            let lease = EmulatedQueue.leaseSeconds
             let messages =
-                room > 0 ? await queue.receive(atMost: room, waitSeconds: 20, isLeased: true) : []
+                room > 0
+                ? await queue.receive(atMost: room, waitSeconds: 20, hiddenSeconds: lease) : []
             for message in messages {
                 let body = message["Body"]?.string ?? ""
                 var payload = (try? JSONValue(parsing: Array(body.utf8))) ?? .string(body)
@@ -93,20 +104,20 @@ import Topology
         }
     }
 
-    private func enqueue(_ event: JSONValue, message: JSONValue?) {
+    func enqueue(_ event: JSONValue, message: JSONValue?) {
         let payload = self.source.transformer?.apply(to: event) ?? event
         self.waiting.append(Event(payload: payload, message: message, receivedAt: self.now))
     }
 
-    /// Fires a schedule; a region that is down misses its events, and a pause only delays them.
+    /// Fires a schedule; after an outage or a pause, the last event that was due comes late.
     func fireSchedule(isPaused: () -> Bool) async {
         guard case .schedule(_, let expression) = self.source.origin else { return }
         var second: Int { Int(LocalTimeFormat.now / 1_000_000_000) }
         let start = second
         var checked = start
         while !self.invoker.isStopped {
-            let current = isPaused() ? checked : second
-            if current > checked, self.invoker.isUp, self.waiting.count < Self.eventsMax,
+            let current = isPaused() || !self.invoker.isUp ? checked : second
+            if current > checked, self.waiting.count < Self.eventsMax,
                 let due = expression.lastOccurrence(in: (checked + 1)...current, start: start)
             {
                 self.enqueue(self.makeScheduledEvent(at: due), message: nil)
@@ -146,18 +157,19 @@ import Topology
 
     private func process(_ event: Event) async {
         var event = event
-        guard self.now - event.receivedAt <= self.source.retries.ageMax else {
+        guard self.now - event.receivedAt <= self.retries.ageMax else {
             return await self.discard(event, condition: "EventAgeExceeded", error: .null)
         }
-        self.invoker.outcome.deliveries += 1
-        switch await self.invoker.invoke(event.payload) {
-        case .returned:
+        switch await self.invoker.deliver(event.payload, count: 1, id: event.id) {
+        case .returned(let result):
+            event.attempts += 1
+            await self.reportSuccess(of: event, result: result)
             if let message = event.message { await self.queue?.delete([message]) }
             self.invoker.outcome.processed += 1
             return
         case .failed(let error):
             event.attempts += 1
-            guard event.attempts <= self.source.retries.count else {
+            guard event.attempts <= self.retries.count else {
                 return await self.discard(event, condition: "RetriesExhausted", error: error)
             }
             event.dueAt = self.now + Self.retryDelay * UInt64(event.attempts)
@@ -166,27 +178,45 @@ import Topology
         self.waiting.append(event)
     }
 
-    /// Sends an event to the function's failure queues; without any, the event is gone.
+    /// A record that its destination does not accept is lost, and so counts as failed.
+    private func reportSuccess(of event: Event, result: [UInt8]) async {
+        guard let destination = self.retries.onSuccess else { return }
+        let payload = (try? JSONValue(parsing: result)) ?? .null
+        let record = self.makeRecord(of: event, condition: "Success", response: payload)
+        guard await !self.connector.send(record, to: destination, result: "Success") else { return }
+        self.invoker.outcome.failed += 1
+        self.invoker.outcome.lastError = "its success destination did not accept a record"
+    }
+
+    /// Sends an event to the function's destinations for failures; without any, the event is gone.
     private func discard(_ event: Event, condition: String, error: JSONValue) async {
-        let region = self.invoker.outcome.region
-        let arn =
-            "arn:aws:lambda:\(region):\(EmulatedAccount.id):function:"
-            + "\(self.invoker.function.name):$LATEST"
+        var record = self.makeRecord(of: event, condition: condition, response: error)
+        record["responseContext"]?["functionError"] = "Unhandled"
+        var isKept = false
+        let deliveries = [
+            (self.retries.deadLetters, event.payload), (self.retries.onFailure, record),
+        ]
+        for case (let destination?, let body) in deliveries {
+            // A function with both sends each event to both, and the event counts once.
+            guard await self.connector.send(body, to: destination), !isKept else { continue }
+            isKept = true
+            await self.connector.countDeadLetter(at: destination, of: self)
+        }
+        if let message = event.message { await self.queue?.delete([message]) }
+        if !isKept { self.invoker.outcome.failed += 1 }
+    }
+
+    private func makeRecord(of event: Event, condition: String, response: JSONValue) -> JSONValue {
+        let arn = self.invoker.function.arn(in: self.invoker.outcome.region) + ":$LATEST"
         let context: JSONValue = [
-            "requestId": .string(Invocation.makeID()), "functionArn": .string(arn),
+            "requestId": .string(event.id), "functionArn": .string(arn),
             "condition": .string(condition), "approximateInvokeCount": .integer(event.attempts),
         ]
-        let response: JSONValue = [
-            "statusCode": 200, "executedVersion": "$LATEST", "functionError": "Unhandled",
-        ]
         let time = Self.format(second: Int(LocalTimeFormat.now / 1_000_000_000))
-        let record: JSONValue = [
+        return [
             "version": "1.0", "timestamp": .string(time), "requestContext": context,
-            "requestPayload": event.payload, "responseContext": response, "responsePayload": error,
+            "requestPayload": event.payload, "responsePayload": response,
+            "responseContext": ["statusCode": 200, "executedVersion": "$LATEST"],
         ]
-        let isKept = await self.deadLetterQueue?.send(event.payload) == true
-        let isRecorded = await self.failureDestination?.send(record) == true
-        if let message = event.message { await self.queue?.delete([message]) }
-        if !isKept, !isRecorded { self.invoker.outcome.failed += 1 }
     }
 }

@@ -14,6 +14,7 @@ import Primitives
 
     /// The visibility timeout that hides a message until Atoll itself releases it.
     static let leaseSeconds = 21_600
+    nonisolated static let defaultVisibilitySeconds = 30
     /// The most messages in one request.
     static let requestSizeMax = 10
 
@@ -22,7 +23,9 @@ import Primitives
     private let url: JSONValue
     /// The ARN, whose account is the emulator's own.
     private(set) var arn = ""
-    private(set) var visibilitySeconds = 30
+    private(set) var visibilitySeconds = Self.defaultVisibilitySeconds
+    /// The age at which a message expires; nil if the emulator does not report it.
+    private(set) var retentionSeconds: Int?
     /// The dead-letter queue, and the number of receives after which a message moves there.
     private(set) var redrive: (queue: String, receivesMax: Int)?
 
@@ -54,7 +57,10 @@ import Primitives
             )
             current = try await self.fetchAttributes()
         }
-        self.visibilitySeconds = min(43_200, max(0, current.count("VisibilityTimeout") ?? 30))
+        if let seconds = current.count("VisibilityTimeout") {
+            self.visibilitySeconds = min(43_200, max(0, seconds))
+        }
+        self.retentionSeconds = current.count("MessageRetentionPeriod")
         self.redrive = Self.readRedrivePolicy(in: current)
     }
 
@@ -86,14 +92,13 @@ import Primitives
         )
     }
 
-    /// Receives messages; `isLeased` hides them until they are released or deleted.
-    func receive(atMost count: Int, waitSeconds: Int, isLeased: Bool) async -> [JSONValue] {
-        var request: JSONValue = [
+    /// Receives messages, and hides them for `hiddenSeconds`.
+    func receive(atMost count: Int, waitSeconds: Int, hiddenSeconds: Int) async -> [JSONValue] {
+        let request: JSONValue = [
             "QueueUrl": self.url, "MaxNumberOfMessages": .integer(min(count, Self.requestSizeMax)),
             "WaitTimeSeconds": .integer(waitSeconds), "AttributeNames": ["All"],
-            "MessageAttributeNames": ["All"],
+            "MessageAttributeNames": ["All"], "VisibilityTimeout": .integer(hiddenSeconds),
         ]
-        if isLeased { request["VisibilityTimeout"] = .integer(Self.leaseSeconds) }
         let timeout = EmulatorClient.patientTimeout
         let response = try? await self.client.callSQS("ReceiveMessage", request, timeout: timeout)
         return response?.arrayMember("Messages") ?? []

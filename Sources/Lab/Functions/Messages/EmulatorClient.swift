@@ -13,7 +13,7 @@ import Topology
     }
 
     /// A request that changes a queue outlasts any freeze, because the thaw would still execute it.
-    static let patientTimeout: Nanoseconds = .seconds(86_400)
+    nonisolated static let patientTimeout: Nanoseconds = .seconds(86_400)
 
     let region: String
     let port: UInt16
@@ -30,13 +30,61 @@ import Topology
         return try await self.send(body.serialized(), to: "sqs", headers: headers, timeout: timeout)
     }
 
-    @discardableResult private func callEventBridge(_ action: String, _ body: JSONValue)
-        async throws(Failure) -> JSONValue
-    {
+    @discardableResult private func callEventBridge(
+        _ action: String,
+        _ body: JSONValue,
+        timeout: Nanoseconds = .seconds(30)
+    ) async throws(Failure) -> JSONValue {
         let headers = [
             "X-Amz-Target": "AWSEvents." + action, "Content-Type": "application/x-amz-json-1.1",
         ]
-        return try await self.send(body.serialized(), to: "events", headers: headers)
+        let bytes = body.serialized()
+        return try await self.send(bytes, to: "events", headers: headers, timeout: timeout)
+    }
+
+    /// Calls SNS, whose attributes are numbered entries of the form.
+    func callSNS(
+        _ action: String,
+        _ parameters: [String: String],
+        attributes: [String: String] = [:],
+        timeout: Nanoseconds = .seconds(30)
+    ) async throws(Failure) {
+        let body = Self.encodeSNSCall(action, parameters, attributes: attributes)
+        let headers = ["Content-Type": "application/x-www-form-urlencoded"]
+        _ = try await self.send(Array(body.utf8), to: "sns", headers: headers, timeout: timeout)
+    }
+
+    static func encodeSNSCall(
+        _ action: String,
+        _ parameters: [String: String],
+        attributes: [String: String]
+    ) -> String {
+        var form = parameters.merging(["Action": action, "Version": "2010-03-31"]) { $1 }
+        for (index, attribute) in attributes.enumerated() {
+            form["Attributes.entry.\(index + 1).key"] = attribute.key
+            form["Attributes.entry.\(index + 1).value"] = attribute.value
+        }
+        return form.map { "\($0)=\(PercentCoding.encoded($1))" }.joined(separator: "&")
+    }
+
+    func publish(_ message: JSONValue, toTopic arn: String) async throws(Failure) {
+        let parameters = ["TopicArn": arn, "Message": message.compactText]
+        try await self.callSNS("Publish", parameters, timeout: Self.patientTimeout)
+    }
+
+    /// Sends an event whose source is Lambda.
+    func putEvent(_ detail: JSONValue, ofType type: String, onBus bus: String) async throws(Failure)
+    {
+        let entry: JSONValue = [
+            "Source": "lambda", "DetailType": .string(type), "EventBusName": .string(bus),
+            "Detail": .string(detail.compactText),
+        ]
+        let request: JSONValue = ["Entries": [entry]]
+        let response =
+            try await self.callEventBridge("PutEvents", request, timeout: Self.patientTimeout)
+        guard response.count("FailedEntryCount") ?? 0 == 0 else {
+            throw Failure(reason: "the bus rejected the event")
+        }
     }
 
     private func send(
@@ -98,17 +146,9 @@ import Topology
         let account = arn.split(separator: ":").dropLast().last ?? ""
         switch route {
         case .topic(let topic, let attributes):
-            var form = [
-                "Action": "Subscribe", "Version": "2010-03-31", "Protocol": "sqs", "Endpoint": arn,
-                "TopicArn": "arn:aws:sns:\(self.region):\(account):\(topic)",
-            ]
-            for (index, attribute) in attributes.enumerated() {
-                form["Attributes.entry.\(index + 1).key"] = attribute.key
-                form["Attributes.entry.\(index + 1).value"] = attribute.value
-            }
-            let body = form.map { "\($0)=\(PercentCoding.encoded($1))" }.joined(separator: "&")
-            let headers = ["Content-Type": "application/x-www-form-urlencoded"]
-            _ = try await self.send(Array(body.utf8), to: "sns", headers: headers)
+            let topicARN = "arn:aws:sns:\(self.region):\(account):\(topic)"
+            let parameters = ["Protocol": "sqs", "Endpoint": arn, "TopicArn": topicARN]
+            try await self.callSNS("Subscribe", parameters, attributes: attributes)
         case .bus(let bus, let pattern, let members):
             let target = members.addingMembers([
                 "Id": "1", "Arn": .string(arn),

@@ -9,6 +9,13 @@ struct EventTransformer: Sendable {
     /// The place of each variable's value in the event.
     var paths: [String: JSONPath] = [:]
 
+    /// The first of AWS's reserved variables in the template that has no value here.
+    var unknownVariable: String? {
+        self.template.split(separator: "<", omittingEmptySubsequences: false).dropFirst()
+            .map { String($0.prefix { $0 != ">" }) }
+            .first { $0.hasPrefix("aws.") && $0 != Self.wholeEventName }
+    }
+
     /// The member `InputTransformer` of a `PutTargets` entry.
     var json: JSONValue {
         let map = JSONValue.object(self.paths.map { .init($0, .string($1.source)) })

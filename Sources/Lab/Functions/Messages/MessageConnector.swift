@@ -9,14 +9,20 @@ import UserText
 @MainLoop struct MessageConnector {
     typealias Failure = EmulatorClient.Failure
 
+    /// The number of batches with which Lambda begins to poll a queue, whatever is reserved.
+    private static let pollersMin = 5
+
     let service: FunctionService
     let stack: FunctionStack
     let creator: ResourceCreator
+    /// The URLs and ARNs of the stack's resources in emulators.
+    let addresses: [String: String]
     let invocationPort: UInt16
+    let delivery: MessageDelivery
     let application: RunningApplication
     let loop: EventLoop
 
-    private func client(of service: ProvidedResource.Service) throws(Failure) -> EmulatorClient {
+    func client(of service: ProvidedResource.Service) throws(Failure) -> EmulatorClient {
         guard let port = self.creator.port(of: service) else {
             throw Failure(reason: "nothing provides \(service.rawValue)")
         }
@@ -68,39 +74,46 @@ import UserText
         return try await EmulatedQueue(name, in: client)
     }
 
-    func start(_ source: MessageSource, number: Int, in delivery: MessageDelivery)
-        async throws(Failure)
-    {
-        var inbox: EmulatedQueue?
+    func start(_ source: MessageSource, number: Int) async throws(Failure) {
         switch source.origin {
         case .queue(let name, let mapping):
-            let client = try self.client(of: .sqs)
-            let attributes = self.stack.queueAttributes[name] ?? [:]
-            let queue = try await EmulatedQueue(name, attributes: attributes, in: client)
-            let invoker = self.makeInvoker(for: source, concurrency: mapping.concurrency)
+            let queue = try await EmulatedQueue(name, in: self.client(of: .sqs))
+            let invoker = self.makeInvoker(for: source) { reserved in
+                mapping.concurrency ?? reserved.map { max($0, Self.pollersMin) }
+            }
             let deadLetters = await self.openQueue(queue.redrive?.queue)
-            return delivery.add(
-                QueuePoller(queue, mapping: mapping, invoker: invoker),
-                deadLetterQueues: deadLetters.map { [$0] } ?? []
-            )
-        case .route(let route): inbox = try await self.openInbox(of: route, number: number)
-        case .schedule: break
+            let poller = QueuePoller(queue, mapping: mapping, invoker: invoker)
+            self.delivery.add(poller)
+            if let deadLetters { self.delivery.countDeadLetters(in: deadLetters, of: poller) }
+        case .route(let route):
+            let inbox = try await self.openInbox(of: route, number: number)
+            self.startAsynchronousInvoker(for: source, queue: inbox)
+        case .schedule, .invocations: self.startAsynchronousInvoker(for: source, queue: nil)
         }
-        let invoker = self.makeInvoker(for: source, concurrency: nil)
-        let consumer = AsynchronousInvoker(source, queue: inbox, invoker: invoker)
-        consumer.deadLetterQueue = await self.openQueue(source.retries.deadLetterQueue)
-        consumer.failureDestination = await self.openQueue(source.retries.failureDestination)
-        // A function with both sends each event to both, and the event counts once.
-        let counted = consumer.deadLetterQueue ?? consumer.failureDestination
-        delivery.add(consumer, deadLetterQueues: counted.map { [$0] } ?? [])
     }
 
-    private func openQueue(_ name: String?) async -> EmulatedQueue? {
+    @discardableResult func startAsynchronousInvoker(
+        for source: MessageSource,
+        queue: EmulatedQueue?
+    )
+        -> AsynchronousInvoker
+    {
+        // A function that is switched off gets one invocation at a time, which it throttles.
+        let invoker = self.makeInvoker(for: source) { $0.map { max($0, 1) } }
+        let consumer = AsynchronousInvoker(source, queue: queue, invoker: invoker, connector: self)
+        self.delivery.add(consumer)
+        return consumer
+    }
+
+    func openQueue(_ name: String?) async -> EmulatedQueue? {
         guard let name, let client = try? self.client(of: .sqs) else { return nil }
         return try? await EmulatedQueue(name, in: client)
     }
 
-    private func makeInvoker(for source: MessageSource, concurrency: Int?) -> FunctionInvoker {
+    /// `concurrency` derives the source's limit on invocations from the function's reservation.
+    private func makeInvoker(for source: MessageSource, concurrency: (Int?) -> Int?)
+        -> FunctionInvoker
+    {
         guard let function = self.stack.functions.first(where: { $0.id == source.function }) else {
             preconditionFailure("a source has no function")
         }
@@ -111,12 +124,12 @@ import UserText
             source: source.name,
             region: region
         )
-        outcome.isSchedule = source.service == nil
+        if case .schedule = source.origin { outcome.isSchedule = true }
         return FunctionInvoker(
             function,
             outcome: outcome,
             port: self.invocationPort,
-            concurrency: [concurrency, function.reservedConcurrency].compactMap { $0 }.min(),
+            concurrency: concurrency(function.reservedConcurrency),
             processesMax: self.service.settings.concurrency,
             copyChanges: self.application.copyChanges,
             on: self.loop

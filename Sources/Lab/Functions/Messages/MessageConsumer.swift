@@ -9,7 +9,7 @@ import Services
 /// The delivery of one source's messages to its function in one region.
 @MainLoop protocol MessageConsumer: AnyObject, Sendable {
     var invoker: FunctionInvoker { get }
-    /// The queue in which the messages stay until they are finished; nil for a schedule.
+    /// The queue in which the messages stay until they are finished, if there is one.
     var queue: EmulatedQueue? { get }
     /// Whether failed messages wait for another attempt.
     var hasRetries: Bool { get }
@@ -55,6 +55,7 @@ import Services
     var heldUntil: Nanoseconds = 0
     /// The time until which an invocation that was killed with its copy may still hold a lock.
     private(set) var lockedUntil: Nanoseconds = 0
+    var duplicator: MessageDuplicator?
     private let port: UInt16
     private let copyChanges: ChangeNotifier
     private let isCopyRunning: @MainLoop () -> Bool
@@ -81,7 +82,9 @@ import Services
         // One invocation beyond Atoll's limit makes the host report that the limit was reached.
         // That would mislead in the drain, whose early retries come all at once.
         let limit = min(self.concurrency ?? .max, self.processesMax + (self.isDraining ? 0 : 1))
-        return self.isUp && self.runningCount < limit
+        // For the same reason, the drain causes no throttling.
+        let reserved = self.isDraining ? self.function.reservedConcurrency : nil
+        return self.isUp && self.runningCount < min(limit, max(1, reserved ?? .max))
     }
 
     /// Waits briefly; while the copy is down, until a copy changes or the next second begins.
@@ -103,10 +106,33 @@ import Services
         }
     }
 
-    func invoke(_ event: JSONValue) async -> Result {
+    /// Invokes the function with an event of `count` messages, and twice if a fault says so.
+    ///
+    /// The first success finishes the messages, so the result of the duplicate changes nothing.
+    /// `id` is the request ID that all attempts share, if they do.
+    func deliver(_ event: JSONValue, count: Int, id: String? = nil) async -> Result {
+        self.outcome.deliveries += count
+        let result = await self.invoke(event, id: id ?? Invocation.makeID())
+        if case .returned = result,
+            self.duplicator?.shouldDuplicateBatch(in: self.outcome.region, at: self.loop.now)
+                == true
+        {
+            self.outcome.deliveries += count
+            // Like any other attempt, the duplicate outlasts throttling and an outage.
+            while case .unavailable = await self.invoke(event, id: id ?? Invocation.makeID()),
+                !self.isStopped
+            {
+                await self.pause()
+            }
+        }
+        return result
+    }
+
+    private func invoke(_ event: JSONValue, id: String) async -> Result {
         while self.loop.now < self.heldUntil { await self.loop.sleep(milliseconds: 5) }
         let path = "\(FunctionHost.invocationPrefix)\(self.function.id)/invocations"
-        let request = HTTPRequestBuilder(method: "POST", target: path, host: "localhost")
+        var request = HTTPRequestBuilder(method: "POST", target: path, host: "localhost")
+        request.setHeader(Invocation.idHeader, id)
         let bytes = request.serialize(body: event.serialized())
         let response: (status: Int, isError: Bool, body: [UInt8])? = await withCheckedContinuation {
             continuation in

@@ -28,23 +28,38 @@ import UserText
     public var lostRegions: [String] = []
     /// Whether schedules hold back their events, so that a wait can end.
     public var pausesSchedules = false
+    public let duplicator = MessageDuplicator()
     private let loop: EventLoop
     private var consumers: [any MessageConsumer] = []
     /// The queues that receive failed messages, each with the first consumer that sends there.
     private var deadLetterQueues: [(queue: EmulatedQueue, owner: Int)] = []
+    /// The consumers of other functions' events, by service, region and function.
+    var directInvokers: [[String]: AsynchronousInvoker] = [:]
     private var awaitedActivity = 0
+    private var heldUntil: Nanoseconds = 0
 
     init(on loop: EventLoop) { self.loop = loop }
 
     public var isEmpty: Bool { self.consumers.isEmpty }
 
-    func add(_ consumer: any MessageConsumer, deadLetterQueues: [EmulatedQueue]) {
-        for queue in deadLetterQueues
-        where !self.deadLetterQueues.contains(where: { $0.queue.isSame(as: queue) }) {
-            self.deadLetterQueues.append((queue, self.consumers.count))
-        }
+    /// The number of times that a function has got a message, apart from scheduled events.
+    public var deliveryCount: Int {
+        self.consumers.map(\.invoker.outcome).reduce(0) { $0 + ($1.isSchedule ? 0 : $1.deliveries) }
+    }
+
+    func add(_ consumer: any MessageConsumer) {
+        consumer.invoker.duplicator = self.duplicator
+        consumer.invoker.heldUntil = self.heldUntil
         self.consumers.append(consumer)
         consumer.start()
+    }
+
+    /// Counts the messages that a queue holds at the end as dead letters.
+    func countDeadLetters(in queue: EmulatedQueue, of consumer: any MessageConsumer) {
+        guard let owner = self.consumers.firstIndex(where: { $0 === consumer }),
+            !self.deadLetterQueues.contains(where: { $0.queue.isSame(as: queue) })
+        else { return }
+        self.deadLetterQueues.append((queue, owner))
     }
 
     public func startSchedules() {
@@ -61,7 +76,8 @@ import UserText
 
     /// Delays new invocations until the next wait, or for at most `time`.
     public func hold(atMost time: Nanoseconds) {
-        for consumer in self.consumers { consumer.invoker.heldUntil = self.loop.now + time }
+        self.heldUntil = self.loop.now + time
+        for consumer in self.consumers { consumer.invoker.heldUntil = self.heldUntil }
     }
 
     /// Ends the batch windows, and waits until only messages that await a retry remain.
@@ -147,7 +163,7 @@ import UserText
             outcome.remaining = depth.map { consumer.countRemaining(at: $0) }
             outcomes.append(outcome)
         }
-        for (queue, owner) in self.deadLetterQueues {
+        for (queue, owner) in self.deadLetterQueues where owner < outcomes.count {
             let depth = await fetchDepth(of: queue)
             outcomes[owner].deadLetters = outcomes[owner].deadLetters.flatMap { count in
                 depth.map { count + $0.total }

@@ -2,16 +2,19 @@ import CommandKit
 import EventLoop
 import ExperimentMetrics
 import JSON
+import OperatingSystem
 import Primitives
 
 /// An event source mapping: it receives batches, invokes the function, and deletes what succeeded.
 ///
-/// The emulator applies the visibility timeout and the redrive policy. Only the messages of a FIFO
-/// queue are leased and released together, because moto reorders a group whose timeouts expire.
+/// The emulator applies the visibility timeout, a function's changes to it, and the redrive policy.
+/// moto reorders a FIFO group if several of its timeouts expire. The poller therefore leases the
+/// last message of each group while its batch runs, and then hides only the first that failed.
 @MainLoop final class QueuePoller: MessageConsumer {
     private struct Retry {
         var message: JSONValue
-        var dueAt: Nanoseconds
+        /// The end of the visibility timeout; nil once that has passed.
+        var dueAt: Nanoseconds?
     }
 
     /// The failures during the drain after which a message without a dead-letter queue has failed.
@@ -21,15 +24,20 @@ import Primitives
     /// The size from which a batch takes no more messages, so that its event stays under 6 MB.
     private static let batchBytesMax = 3 << 20
 
+    /// The time that Lambda adds when it lengthens a visibility timeout.
+    private static let windowMarginSeconds = 30
+
     let invoker: FunctionInvoker
     private let source: EmulatedQueue
     private let mapping: QueueMapping
-    /// The failed messages that are still hidden, by ID.
+    /// The failed messages that have not come back, by ID; a function may hide one for longer.
     private var retries: [String: Retry] = [:]
     /// The number of each unfinished message's failures during the drain.
     private var finalFailures: [String: Int] = [:]
     /// The messages that keep failing, which stay hidden for the rest of the run.
     private var abandoned: Set<String> = []
+    /// The number of failed messages that the queue's retention period ended.
+    private var expiredCount = 0
     private var isGathering = false
     /// The invoker's activity at the start of the latest receive that returned nothing.
     private var emptyAt: Int?
@@ -42,14 +50,23 @@ import Primitives
     var hasRetries: Bool { !self.retries.isEmpty }
     private var now: Nanoseconds { self.invoker.loop.now }
 
+    /// The visibility timeout, which Lambda lengthens if a batch may need longer.
+    private var hiddenSeconds: Int {
+        let needed = Int((self.mapping.window + self.invoker.function.timeout) / .seconds(1))
+        let isTooShort = self.mapping.window > 0 && needed > self.source.visibilitySeconds
+        return isTooShort ? needed + Self.windowMarginSeconds : self.source.visibilitySeconds
+    }
+
     func start() {
         MainLoop.startTask {
             while !self.invoker.isStopped {
-                await self.releaseDueRetries()
+                self.markDueRetries()
                 let batch = self.invoker.hasRoom ? await self.gather() : []
                 if batch.isEmpty || self.invoker.isStopped {
                     await self.invoker.pause()
                 } else {
+                    let last = self.groups(in: batch).compactMap { $0.dropFirst().last }
+                    await self.source.hide(last, forSeconds: EmulatedQueue.leaseSeconds)
                     self.invoker.startBatch { await self.process(batch) }
                 }
                 self.isGathering = false
@@ -70,25 +87,23 @@ import Primitives
     }
 
     func retryNow() async {
-        guard !self.source.isFIFO else {
-            // The polling task releases them, so that no receive sees half of a group.
-            for id in self.retries.keys { self.retries[id]?.dueAt = 0 }
-            while self.retries.values.contains(where: { $0.dueAt == 0 }), self.invoker.isUp {
-                await self.invoker.pause()
-            }
-            return
-        }
-        let hidden = self.retries.values.filter { $0.dueAt > self.now }.map(\.message)
-        self.retries = [:]
+        let hidden = self.retries.values.map(\.message)
+        (self.retries, self.emptyAt) = ([:], nil)
         await self.source.hide(hidden, forSeconds: 0)
     }
 
-    private func releaseDueRetries() async {
-        let due = self.retries.filter { $0.value.dueAt <= self.now }
-        guard !due.isEmpty else { return }
-        for id in due.keys { self.retries[id] = nil }
-        self.emptyAt = nil
-        if self.source.isFIFO { await self.source.hide(due.values.map(\.message), forSeconds: 0) }
+    private func markDueRetries() {
+        for (id, retry) in self.retries where retry.dueAt.map({ $0 <= self.now }) == true {
+            self.retries[id]?.dueAt = nil
+            self.emptyAt = nil
+        }
+    }
+
+    /// Returns the messages of each FIFO group in their order; none for a standard queue.
+    private func groups(in messages: [JSONValue]) -> [[JSONValue]] {
+        guard self.source.isFIFO else { return [] }
+        let groups = Dictionary(grouping: messages) { $0["Attributes"]?["MessageGroupId"]?.string }
+        return Array(groups.values)
     }
 
     /// Receives until the batch is full or its window has passed.
@@ -97,20 +112,21 @@ import Primitives
         while !self.invoker.isStopped {
             let activity = self.invoker.activity
             // During a long poll, moto would not notice that a group has become free.
+            let hasHidden = self.retries.values.contains { $0.dueAt != nil }
             let hasOpenGroups =
                 self.source.isFIFO
-                && (self.invoker.runningCount > 0 || self.hasRetries || !self.abandoned.isEmpty)
+                && (self.invoker.runningCount > 0 || hasHidden || !self.abandoned.isEmpty)
             let messages = await self.source.receive(
                 atMost: self.mapping.batchSize - batch.count,
                 waitSeconds: batch.isEmpty && !hasOpenGroups ? 20 : 0,
-                isLeased: self.source.isFIFO
+                hiddenSeconds: self.hiddenSeconds
             )
             if messages.isEmpty { self.emptyAt = activity }
             guard !messages.isEmpty || !batch.isEmpty else { break }
             self.isGathering = true
             end = min(end, self.now + self.mapping.window)
             for message in await self.removingFiltered(from: messages) {
-                // A window that is longer than the visibility timeout returns a message again.
+                // An outage that is longer than the visibility timeout returns a message again.
                 batch.removeAll { $0["MessageId"] == message["MessageId"] }
                 batch.append(message)
                 bytes += message["Body"]?.string?.utf8.count ?? 0
@@ -149,10 +165,10 @@ import Primitives
         let ids = Set(batch.map(Self.id))
         for id in ids { self.retries[id] = nil }
         self.abandoned.subtract(ids)
-        let dueAt = self.now + .seconds(UInt64(self.source.visibilitySeconds))
-        self.invoker.outcome.deliveries += batch.count
+        let dueAt = self.now + .seconds(UInt64(self.hiddenSeconds))
         var failed = ids
-        let result = await self.invoker.invoke(["Records": .array(batch.map(self.makeRecord))])
+        let event: JSONValue = ["Records": .array(batch.map(self.makeRecord))]
+        let result = await self.invoker.deliver(event, count: batch.count)
         guard !self.invoker.isStopped else { return }
         if case .returned(let response) = result {
             failed =
@@ -165,17 +181,54 @@ import Primitives
         for message in succeeded { self.finalFailures[Self.id(of: message)] = nil }
         // A throttled or killed invocation says nothing about the message.
         let hasRun = if case .unavailable = result { false } else { true }
-        var hopeless: [JSONValue] = []
+        let leased = Set(self.groups(in: batch).compactMap { $0.dropFirst().last }.map(Self.id))
+        var (retried, expired, hopeless) = ([JSONValue](), [JSONValue](), [JSONValue]())
         for message in batch where failed.contains(Self.id(of: message)) {
-            if !hasRun || self.recordFailure(of: message) {
-                self.retries[Self.id(of: message)] = Retry(message: message, dueAt: dueAt)
+            if self.expires(message, before: dueAt) {
+                expired.append(message)
+            } else if !hasRun || self.recordFailure(of: message) {
+                retried.append(message)
             } else {
                 hopeless.append(message)
             }
         }
         await self.source.hide(hopeless, forSeconds: EmulatedQueue.leaseSeconds)
         self.abandoned.formUnion(hopeless.map(Self.id))
-        self.invoker.outcome.failed = self.abandoned.count
+        await self.scheduleRetries(of: retried, leased: leased, at: dueAt)
+        // moto would keep an expired message without ever returning it.
+        await self.source.delete(expired)
+        self.expiredCount += expired.count
+        self.invoker.outcome.failed = self.abandoned.count + self.expiredCount
+    }
+
+    /// Returns whether a message reaches the queue's retention period before its next attempt.
+    private func expires(_ message: JSONValue, before dueAt: Nanoseconds) -> Bool {
+        guard let retention = self.source.retentionSeconds,
+            let sentAt = message["Attributes"]?["SentTimestamp"]?.string.flatMap({ Double($0) })
+        else { return false }
+        let attemptAt = LocalTimeFormat.now + (max(dueAt, self.now) - self.now)
+        return Double(attemptAt / 1_000_000) - sentAt >= Double(retention) * 1_000
+    }
+
+    /// Leaves failed messages hidden; in a FIFO group only the first, which blocks the others.
+    private func scheduleRetries(
+        of messages: [JSONValue],
+        leased: Set<String>,
+        at dueAt: Nanoseconds
+    )
+        async
+    {
+        let groups = self.groups(in: messages)
+        let hidden = self.source.isFIFO ? groups.map { $0[0] } : messages
+        let seconds = Int((max(dueAt, self.now) - self.now) / .seconds(1))
+        await self.source.hide(
+            hidden.filter { leased.contains(Self.id(of: $0)) },
+            forSeconds: seconds
+        )
+        await self.source.hide(groups.flatMap { $0.dropFirst() }, forSeconds: 0)
+        for message in hidden {
+            self.retries[Self.id(of: message)] = Retry(message: message, dueAt: dueAt)
+        }
     }
 
     /// Returns whether the message gets another attempt, or moves to its dead-letter queue.

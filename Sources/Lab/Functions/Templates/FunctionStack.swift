@@ -1,18 +1,20 @@
+import ControlAPI
 import JSON
 import Primitives
 import Services
+import TableTemplates
 
 /// The parts of a template that run in one region, and a list of those that do not.
 struct FunctionStack: Sendable {
-    /// The functions that a route, a stream or a message invokes.
+    /// The functions that a route, a stream, a message or another function invokes.
     var functions: [FunctionDefinition] = []
     var routes: [HTTPRoute] = []
     var storedValues: [StoredValue] = []
     var streams: [StreamEventSource] = []
     var messageSources: [MessageSource] = []
     var feeds: [QueueFeed] = []
-    /// The attributes of the template's queues, by the queues' names.
-    var queueAttributes: [String: [String: String]] = [:]
+    /// The handling of each function's asynchronous invocations, by its logical ID.
+    var retries: [String: AsynchronousRetries] = [:]
     var resources: [ProvidedResource] = []
     var idleConsumers: [IdleConsumer] = []
     /// Whether a part that Atoll does not run, such as a rule, can send to a queue.
@@ -20,12 +22,25 @@ struct FunctionStack: Sendable {
     var tableCount = 0
     /// The logical IDs of all functions, including those that do not run.
     var declaredFunctions: [String] = []
-    /// The parts that Atoll does not run, as noun phrases.
+    /// The parts that do not run and have no effect unless the run needs them, as noun phrases.
     var omissions: [String] = []
-    /// The variables that got a placeholder, each with the reason and the fix.
-    var placeholders: [String: String] = [:]
-    /// A sentence for each table that a function's role does not allow in the function's region.
-    var denials: [String] = []
+    var unappliedSettings: [UnappliedSetting] = []
+    /// Whether the template gives its functions no permissions at all, so that none are judged.
+    var lacksPermissions = false
+
+    /// The names under `provides` of the services that hold the template's messages.
+    var neededEmulators: Set<String> {
+        let services = self.resources.map(\.service) + self.messageSources.compactMap(\.service)
+        return Set(services.filter { $0 != .s3 }.map(\.signingName))
+    }
+
+    /// The logical IDs of the functions that a route, a stream or a message invokes.
+    var triggeredFunctions: Set<String> {
+        Set(
+            self.routes.compactMap(\.function) + self.streams.map(\.function)
+                + self.messageSources.map(\.function)
+        )
+    }
 }
 
 /// A Lambda function.
@@ -53,12 +68,26 @@ struct FunctionDefinition: Codable, Sendable {
     var memoryMegabytes = 128
     /// The concurrency above which Lambda throttles the function.
     var reservedConcurrency: Int?
-    /// The only regions in which the function's role allows each of these tables.
-    var tableRegions: [String: [String]] = [:]
-    /// Whether only a template's messages invoke the function, so that a run can go on without it.
+    /// The role that limits the function's requests; nil allows them all.
+    var role: GatewayAPI.CallerRole?
+    /// Whether no route and no stream invokes the function, so that a run can go on without it.
     var isOptional = false
+    /// Whether another function can know its name, or has it as a destination.
+    var isInvocable = false
+    /// Whether the function has no process before its first invocation.
+    var startsOnDemand = false
     /// The program and its arguments; empty until a copy is prepared.
     var command: [String] = []
+
+    /// Returns the function's name in a name, an ARN or an integration's URI.
+    static func name(in text: String) -> String {
+        let start = text.firstRange(of: ":function:")?.upperBound ?? text.startIndex
+        return String(text[start...].prefix { $0 != ":" && $0 != "/" })
+    }
+
+    func arn(in region: String) -> String {
+        "arn:aws:lambda:\(region):\(EmulatedAccount.id):function:\(self.name)"
+    }
 }
 
 /// A method and a path of an API, with the function that serves them.
@@ -93,6 +122,8 @@ struct StreamEventSource: Sendable {
     var table: String
     /// The other members of the `CreateEventSourceMapping` request.
     var settings: JSONValue
+    /// The receiver of a record of each batch that is discarded.
+    var onFailure: MessageDestination?
 }
 
 /// A function whose messages or events Atoll does not deliver.
@@ -106,10 +137,18 @@ struct IdleConsumer: Sendable {
 
 /// A queue, a topic, a bucket or an event bus that an emulator can serve.
 struct ProvidedResource: Sendable {
-    enum Service: String { case sqs, sns, s3, eventbridge }
+    enum Service: String {
+        case sqs, sns, s3, eventbridge
+
+        var signingName: String { self == .eventbridge ? "events" : self.rawValue }
+    }
 
     var service: Service
     var name: String
+    /// The attributes of a queue or a topic, by their names in the service's API.
+    var attributes: [String: String] = [:]
+    /// Whether only the key `event-source` names the resource, so that its attributes are a guess.
+    var isAssumed = false
 
     /// The key of the resource's address among those that emulators returned.
     var key: String { "\(self.service.rawValue):\(self.name)" }

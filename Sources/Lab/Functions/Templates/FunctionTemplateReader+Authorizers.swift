@@ -1,16 +1,17 @@
 import TableTemplates
-import YAML
 
 /// Reads the kind of a route's authorizer from each of its three spellings.
 ///
 /// A value that cannot be evaluated counts as no authorizer, because the route runs without one.
 extension FunctionTemplateReader {
-    private func member(_ key: String, of node: YAMLNode?) -> YAMLNode? {
+    private func member(_ key: String, of node: TemplateValue?) -> TemplateValue? {
         try? self.evaluate(self.evaluate(node)?[key])
     }
 
     /// Reads the `Auth` of a SAM event; `api` is nil for the API that SAM adds by itself.
-    func readAuthorizer(ofEvent auth: YAMLNode?, api: Resource?, isREST: Bool) -> RouteAuthorizer? {
+    func readAuthorizer(ofEvent auth: TemplateValue?, api: Resource?, isREST: Bool)
+        -> RouteAuthorizer?
+    {
         let settings = self.authSettings(of: api, isREST: isREST)
         let names =
             [self.member("Authorizer", of: auth)]
@@ -19,7 +20,7 @@ extension FunctionTemplateReader {
         return self.readAuthorizer(named: name, ofSAM: api, isREST: isREST, event: auth)
     }
 
-    private func authSettings(of api: Resource?, isREST: Bool) -> [YAMLNode?] {
+    private func authSettings(of api: Resource?, isREST: Bool) -> [TemplateValue?] {
         [api?["Auth"], self.global("Auth", of: isREST ? "Api" : "HttpApi")]
     }
 
@@ -28,12 +29,12 @@ extension FunctionTemplateReader {
         named name: String,
         ofSAM api: Resource?,
         isREST: Bool,
-        event auth: YAMLNode? = nil
+        event auth: TemplateValue? = nil
     ) -> RouteAuthorizer? {
         let definitions = self.authSettings(of: api, isREST: isREST).map {
             self.member(name, of: self.member("Authorizers", of: $0))
         }
-        func find(_ key: String, in nodes: [YAMLNode?]) -> YAMLNode? {
+        func find(_ key: String, in nodes: [TemplateValue?]) -> TemplateValue? {
             nodes.compactMap { try? self.evaluate($0)?[key] }.first
         }
         if find("FunctionArn", in: definitions) != nil { return .lambda }
@@ -55,8 +56,39 @@ extension FunctionTemplateReader {
         }
     }
 
+    static func describeAuthorizer(_ name: String) -> String {
+        "Atoll does not run the authorizer \(name)"
+    }
+
+    /// Rejects the authorizers and the API keys in the `Auth` of a SAM API or event.
+    func rejectAuthorization(_ node: TemplateValue?) throws(ValueError) {
+        guard let auth = try self.evaluate(node) else { return }
+        for value in [auth["Authorizer"], auth["DefaultAuthorizer"]] {
+            guard let name = try? self.text(of: value), name != "NONE" else { continue }
+            value?.reject(because: Self.describeAuthorizer(name))
+        }
+        auth["AuthorizationScopes"]?.dismiss()
+        try self.rejectAPIKey(auth["ApiKeyRequired"])
+    }
+
+    /// Rejects the authorizer and the API key of a method, a route or a function's URL.
+    func rejectAuthorization(ofRoute properties: TemplateValue?) throws(ValueError) {
+        let type = properties?["AuthorizationType"] ?? properties?["AuthType"]
+        if let name = try self.text(of: type), name != "NONE" {
+            type?.reject(because: Self.describeAuthorizer(name))
+        }
+        try self.rejectAPIKey(properties?["ApiKeyRequired"])
+    }
+
+    private func rejectAPIKey(_ isRequired: TemplateValue?) throws(ValueError) {
+        guard try self.flag(of: isRequired) == true else { return }
+        isRequired?.reject(because: "Atoll checks no API keys")
+    }
+
     /// Reads one requirement under `security` in an OpenAPI definition.
-    func readAuthorizer(_ requirement: YAMLEntry, in definition: YAMLNode?) -> RouteAuthorizer? {
+    func readAuthorizer(_ requirement: TemplateValue.Member, in definition: TemplateValue?)
+        -> RouteAuthorizer?
+    {
         let schemes =
             definition?["securityDefinitions"]
             ?? self.member("securitySchemes", of: definition?["components"])

@@ -1,25 +1,20 @@
 import Services
 import TableTemplates
-import YAML
+import UserText
 
-/// Finds the functions that consume messages or events, and lists those that do not run.
+/// Finds the functions that messages, events or other functions invoke.
 extension FunctionTemplateReader {
-    /// The SAM events that nothing in the application causes.
-    private static let scheduleEvents = ["Schedule", "ScheduleV2"]
     /// The resources that can send to a queue on AWS, but that may send nothing here.
     private static let producerTypes = [
         "AWS::SNS::Topic", "AWS::SNS::Subscription", "AWS::SQS::QueuePolicy", "AWS::Events::Rule",
         "AWS::Pipes::Pipe", "AWS::Scheduler::Schedule", "AWS::StepFunctions::StateMachine",
         "AWS::Serverless::StateMachine", "AWS::Lambda::EventInvokeConfig",
     ]
+    /// The protocols of subscriptions that only notify people.
+    private static let notifyingProtocols = ["email", "email-json", "sms"]
 
-    /// Records a SAM event that Atoll does not deliver.
-    func addConsumer(_ function: String, ofEvent event: YAMLNode, type: String) {
-        guard !Self.scheduleEvents.contains(type) else { return }
-        self.addConsumer(function, of: "\(type) event", arn: event["Properties"]?["Queue"])
-    }
-
-    func addConsumer(_ function: String, of source: String, arn: YAMLNode? = nil) {
+    /// Records a function whose source is disabled.
+    func addIdleConsumer(_ function: String, of source: String, arn: TemplateValue? = nil) {
         let queue = try? self.localName(of: arn, in: "sqs")
         self.stack.idleConsumers.append(
             IdleConsumer(
@@ -30,55 +25,65 @@ extension FunctionTemplateReader {
         )
     }
 
-    /// Reads the targets of topics, rules, schedules, buckets and pipes.
+    /// Reads the targets of topics, rules and schedules.
     func readSubscribers() {
         for resource in self.resources {
             self.current = resource.index
             if Self.producerTypes.contains(resource.type) { self.stack.hasIdleProducers = true }
             guard let (noun, key, targets) = self.listTargets(of: resource) else { continue }
-            self.handledResources.formUnion(targets.isEmpty ? [] : [resource.id])
+            resource.isUsed = resource.isUsed ?? false
             let source = "\(noun) \(resource.id)"
             for target in targets {
-                let isRead = self.readOrOmit("a target of the " + source) { () throws(ValueError) in
+                let function = try? self.findFunctionResource(target[key])
+                let scheme = (try? self.text(of: target["Protocol"])) ?? ""
+                guard !self.isSkipped(function), !Self.notifyingProtocols.contains(scheme) else {
+                    target.dismiss()
+                    continue
+                }
+                let result = self.readSource(
+                    target,
+                    "a target of the " + source,
+                    resource.properties
+                ) { () throws(ValueError) in
                     try self.addTarget(target, arn: target[key], of: resource)
                 }
-                guard !isRead, let function = try? self.findFunction(target[key]) else { continue }
-                self.addConsumer(function, of: source)
+                if result == .applied { resource.isUsed = true }
+                if let function, result == .disabled {
+                    self.addIdleConsumer(function.id, of: source)
+                }
             }
         }
     }
 
     /// Returns a resource's targets, each of which has its ARN under `key`.
     private func listTargets(of resource: Resource) -> (
-        noun: String, key: String, targets: [YAMLNode]
+        noun: String, key: String, targets: [TemplateValue]
     )? {
-        func elements(_ list: YAMLNode?) -> [YAMLNode] {
-            ((try? self.evaluate(list))?.elements ?? []).compactMap { try? self.evaluate($0) }
+        func evaluate(_ value: TemplateValue?) -> TemplateValue? {
+            do { return try self.evaluate(value) } catch {
+                value?.reject(because: error.error.message)
+                return nil
+            }
         }
-        let itself = resource.entry.value["Properties"].map { [$0] } ?? []
-        let notifications = resource["NotificationConfiguration"]
+        func elements(_ list: TemplateValue?) -> [TemplateValue] {
+            (evaluate(list)?.elements ?? []).compactMap(evaluate)
+        }
         switch resource.type {
-        case "AWS::SNS::Subscription": return ("subscription", "Endpoint", itself)
+        case "AWS::SNS::Subscription":
+            return ("subscription", "Endpoint", resource.properties.map { [$0] } ?? [])
         case "AWS::SNS::Topic": return ("topic", "Endpoint", elements(resource["Subscription"]))
         case "AWS::Events::Rule": return ("rule", "Arn", elements(resource["Targets"]))
         case "AWS::Scheduler::Schedule":
-            return ("schedule", "Arn", (try? self.evaluate(resource["Target"])).map { [$0] } ?? [])
-        case "AWS::Pipes::Pipe": return ("pipe", "Target", itself)
-        case "AWS::S3::Bucket":
-            return ("bucket", "Function", elements(notifications?["LambdaConfigurations"]))
-        case "Custom::S3BucketNotifications":
-            let list = elements(notifications?["LambdaFunctionConfigurations"])
-            return ("bucket notification", "LambdaFunctionArn", list)
+            return ("schedule", "Arn", evaluate(resource["Target"]).map { [$0] } ?? [])
         default: return nil
         }
     }
 
     /// Returns false if Atoll does not deliver to the target.
-    private func addTarget(_ target: YAMLNode, arn: YAMLNode?, of resource: Resource)
+    private func addTarget(_ target: TemplateValue, arn: TemplateValue?, of resource: Resource)
         throws(ValueError) -> Bool
     {
-        guard let properties = resource.entry.value["Properties"], try self.isEnabled(properties)
-        else { return false }
+        guard let properties = resource.properties else { return false }
         let route: MessageRoute?
         switch resource.type {
         case "AWS::SNS::Subscription":
@@ -87,52 +92,72 @@ extension FunctionTemplateReader {
             route = .topic(self.name(of: resource, kind: "Topic"), attributes: [:])
         case "AWS::Events::Rule" where resource["EventPattern"] != nil:
             route = try self.readRule(properties, key: "EventPattern", target: target)
-        case "AWS::Events::Rule", "AWS::Scheduler::Schedule":
+        default:
             guard let function = try self.findFunction(arn) else { return false }
+            // Only the default bus has schedules.
+            resource["EventBusName"]?.dismiss()
             return try self.addSchedule(properties, target: target, of: function)
-        default: route = nil
         }
         guard let route else { return false }
         return try self.addTarget(target, arn: arn, of: route)
     }
 
+    /// Adds a function that a run can go on without, or else lists it as an omission.
+    private func addOptionalFunction(_ resource: Resource, named name: String) {
+        guard resource.isUsed != true else { return }
+        self.current = resource.index
+        // A source names its function by logical ID, which two stacks can share.
+        guard self.functionsByID[resource.id]?.count == 1,
+            self.stack.functions.count < Self.functionsMax
+        else { return }
+        do throws(ValueError) {
+            var function = try self.readFunction(resource, name: name)
+            function.isOptional = true
+            self.stack.functions.append(function)
+        } catch {
+            self.omit("the function \(resource.id) (\(error.error.message))")
+            self.unreadableFunctions.insert(resource.id)
+        }
+    }
+
     /// Reads the functions that only messages invoke, and leaves out those that cannot run.
-    func readConsumerFunctions(atMost countMax: Int) {
+    func readConsumerFunctions() {
         let consumers = Set(self.stack.messageSources.map(\.function))
-        var retries: [String: AsynchronousRetries] = [:]
         for (name, resource) in self.functions.sorted(by: { $0.key < $1.key })
         where consumers.contains(resource.id) {
-            self.current = resource.index
-            _ = self.readOrOmit("the function \(resource.id)") { () throws(ValueError) in
-                // A source names its function by logical ID, which two stacks can share.
-                guard self.functions.values.count(where: { $0.id == resource.id }) == 1 else {
-                    return false
-                }
-                let settings = try self.readRetries(of: resource)
-                if !self.stack.functions.contains(where: { $0.id == resource.id }) {
-                    guard self.stack.functions.count < countMax else { return false }
-                    var function = try self.readFunction(resource, name: name)
-                    function.isOptional = true
-                    self.stack.functions.append(function)
-                }
-                retries[resource.id] = settings
-                return true
-            }
+            self.addOptionalFunction(resource, named: name)
         }
         // A reserved concurrency of zero switches a function off.
-        for function in self.stack.functions where function.reservedConcurrency == 0 {
-            retries[function.id] = nil
-        }
-        for (index, source) in self.stack.messageSources.enumerated() {
-            self.stack.messageSources[index].retries = retries[source.function] ?? source.retries
-        }
-        self.stack.leaveOutSources { retries[$0.function] == nil }
-        for (name, queue) in self.queues.sorted(by: { $0.key < $1.key }) {
-            self.current = queue.index
-            _ = self.readOrOmit("the attributes of the queue \(name)") { () throws(ValueError) in
-                self.stack.queueAttributes[name] = try self.readAttributes(ofQueue: queue)
-                return true
+        let running = Set(self.stack.functions.filter { $0.reservedConcurrency != 0 }.map(\.id))
+        self.stack.leaveOutSources { !running.contains($0.function) }
+    }
+
+    /// Reads the functions whose names others can know: from the template, or from a variable.
+    func readInvocableFunctions() {
+        var pending = self.functions.filter { $0.value["FunctionName"] != nil }.keys.sorted()
+        var (invocable, searchedCount) = (Set<String>(), 0)
+        let namesByID = Dictionary(self.functions.map { ($1.id, $0) }) { min($0, $1) }
+        while true {
+            for function in self.stack.functions[searchedCount...] {
+                pending += function.variables.values.map(FunctionDefinition.name(in:)).sorted()
+                let retries = self.stack.retries[function.id]
+                for case .function(let id)? in [retries?.onFailure, retries?.onSuccess] {
+                    if let name = namesByID[id] { pending.append(name) }
+                }
             }
+            searchedCount = self.stack.functions.count
+            guard let name = pending.popLast() else { break }
+            guard let resource = self.functions[name], !self.isSkipped(resource),
+                !self.unreadableFunctions.contains(resource.id), invocable.insert(name).inserted
+            else { continue }
+            self.addOptionalFunction(resource, named: name)
+        }
+        for (index, function) in self.stack.functions.enumerated() {
+            self.stack.functions[index].isInvocable = invocable.contains(function.name)
+        }
+        for (_, resource) in self.functions.sorted(by: { $0.key < $1.key })
+        where resource.isUsed != true && !self.unreadableFunctions.contains(resource.id) {
+            self.omit("the function \(resource.id)")
         }
     }
 }

@@ -8,15 +8,16 @@ import YAML
 /// Reads a function's code, layers, variables and limits.
 extension FunctionTemplateReader {
     func readFunction(_ resource: Resource, name: String) throws(ValueError) -> FunctionDefinition {
-        let isSAM = resource.type == Self.functionTypes[0]
-        func global(_ key: String) -> YAMLNode? { isSAM ? self.global(key, of: "Function") : nil }
-        func property(_ key: String) -> YAMLNode? { resource[key] ?? global(key) }
+        func global(_ key: String) -> TemplateValue? {
+            resource.isSAM ? self.global(key, of: "Function") : nil
+        }
+        func property(_ key: String) -> TemplateValue? { self.property(key, ofFunction: resource) }
         let skip = "To run without it, give \(self.service.name) the key skip: [\(resource.id)]"
         guard let runtimeName = try self.text(of: property("Runtime")),
             try self.text(of: property("PackageType")) != "Image"
         else {
             let message = "\(resource.id) has no Runtime, and Atoll runs no container images"
-            throw self.makeError(at: resource.entry.value, message, hint: skip)
+            throw self.makeError(at: resource.value, message, hint: skip)
         }
         var function = FunctionDefinition(
             id: resource.id,
@@ -29,10 +30,11 @@ extension FunctionTemplateReader {
         )
         let code = try self.evaluate(resource["Code"])
         function.inlineCode = try self.text(of: resource["InlineCode"] ?? code?["ZipFile"])
+        let location = property("CodeUri") ?? resource["Code"]
         if function.inlineCode == nil {
-            let location = property("CodeUri") ?? resource["Code"]
             function.folder = try self.readFolder(location, of: resource, hint: skip)
         }
+        location?.dismiss()
         for list in Self.merging(global("Layers"), with: resource["Layers"]) {
             for node in try self.evaluate(list)?.elements ?? [] {
                 function.layers += try self.readLayer(node, hint: skip)
@@ -41,7 +43,7 @@ extension FunctionTemplateReader {
         function.variables = try self.readVariables(
             in: Self.merging(global("Environment"), with: resource["Environment"])
         )
-        let seconds = try self.integer(of: property("Timeout"), named: "Timeout", in: 1...900)
+        let seconds = try self.integer(of: property("Timeout"), named: "Timeout", in: 1...1_800)
         function.timeout = seconds.map { .seconds(UInt64($0)) } ?? function.timeout
         function.memoryMegabytes =
             try self.integer(of: property("MemorySize"), named: "MemorySize", in: 128...32_768)
@@ -49,36 +51,27 @@ extension FunctionTemplateReader {
         let reserved = "ReservedConcurrentExecutions"
         function.reservedConcurrency =
             try self.integer(of: property(reserved), named: reserved, in: 0...1_000_000)
-        self.readTableRegions(of: &function)
         if let problem = function.findMissingCode() {
             throw self.makeError(
-                at: property("Handler") ?? resource.entry.value,
+                at: property("Handler") ?? resource.value,
                 "\(resource.id) (\(runtimeName)) \(problem)",
                 hint:
                     "Atoll builds nothing. After \"sam build\", use .aws-sam/build/template.yaml. "
                     + skip
             )
         }
+        function.role = self.readRole(of: resource)
+        self.stack.retries[resource.id] = self.readRetries(of: resource)
+        resource.isUsed = true
         return function
     }
 
-    private func readTableRegions(of function: inout FunctionDefinition) {
-        function.tableRegions = self.templates[self.current].tableRegions[function.id] ?? [:]
-        for (table, regions) in function.tableRegions where !regions.contains(self.region) {
-            self.stack.denials.append(
-                "The role of \(function.id) in \(self.region) allows the table \(table) only in "
-                    + "\(FunctionService.list(regions)), so Atoll denies its requests to other "
-                    + "replicas, as AWS does. To allow a replica, add its ARN to the policy."
-            )
-        }
-    }
-
     /// Finds the folder or archive of a function or a layer; the CDK names it in the metadata.
-    private func readFolder(_ node: YAMLNode?, of resource: Resource, hint: String)
+    private func readFolder(_ node: TemplateValue?, of resource: Resource, hint: String)
         throws(ValueError) -> String
     {
         let location = try self.evaluate(node)
-        var path = resource.entry.value["Metadata"]?["aws:asset:path"]?.text ?? location?.text
+        var path = resource.value["Metadata"]?["aws:asset:path"]?.text ?? location?.text
         if path == nil, let key = try self.localText(of: location?["S3Key"]), key.hasSuffix(".zip")
         {
             // The CDK leaves a folder beside the template, and `serverless package` an archive.
@@ -87,7 +80,7 @@ extension FunctionTemplateReader {
                 Files.exists(self.localPath($0))
             }
         }
-        let position = node ?? resource.entry.value
+        let position = node ?? resource.value
         guard let path = location == nil ? path ?? "." : path, !path.hasPrefix("s3://") else {
             throw self.makeError(
                 at: position,
@@ -111,55 +104,64 @@ extension FunctionTemplateReader {
         return folder
     }
 
-    private func readLayer(_ node: YAMLNode, hint: String) throws(ValueError) -> [String] {
+    private func readLayer(_ node: TemplateValue, hint: String) throws(ValueError) -> [String] {
         let arn: String?
         do { arn = try self.text(of: node) } catch {
             guard error.isKnownOnlyOnAWS else { throw error }
-            self.omit("the layer on line \(node.line)")
             return []
         }
         guard let arn else { return [] }
         guard let layer = self.layers[arn] else {
             let name = arn.split(separator: ":").dropFirst(6).first.map(String.init) ?? arn
-            self.omit("the layer \(name)")
+            node.reject(because: "the templates do not define the layer \(name)")
             return []
         }
         let owner = self.current
         defer { self.current = owner }
         self.current = layer.index
-        return [try self.readFolder(layer["ContentUri"] ?? layer["Content"], of: layer, hint: hint)]
+        let location = layer["ContentUri"] ?? layer["Content"]
+        let folder = try self.readFolder(location, of: layer, hint: hint)
+        location?.dismiss()
+        layer.isUsed = true
+        return [folder]
     }
 
     /// Returns the lists or mappings that SAM merges, with that of `Globals` first.
     ///
     /// If either is an intrinsic function, the resource's own value replaces the other.
-    static func merging(_ global: YAMLNode?, with own: YAMLNode?) -> [YAMLNode?] {
-        let hasFunction = [global, own].contains { node in
-            guard let entries = node?.entries, entries.count == 1 else { return false }
-            return entries[0].key == "Ref" || entries[0].key.hasPrefix("Fn::")
-        }
-        return hasFunction ? [own ?? global] : [global, own]
+    static func merging(_ global: TemplateValue?, with own: TemplateValue?) -> [TemplateValue?] {
+        guard global?.isIntrinsic == true || own?.isIntrinsic == true else { return [global, own] }
+        if own != nil { global?.markOverridden() }
+        return [own ?? global]
     }
 
     /// Merges the `Environment` properties; the service's `env` replaces their variables.
-    private func readVariables(in environments: [YAMLNode?]) throws(ValueError) -> [String: String]
+    private func readVariables(in environments: [TemplateValue?]) throws(ValueError) -> [String:
+        String]
     {
-        var entries: [String: YAMLNode] = [:]
+        var entries: [String: TemplateValue] = [:]
         let mappings = try environments.map { (node) throws(ValueError) in
             try self.evaluate(node)?["Variables"]
         }
         for mapping in Self.merging(mappings.dropLast().first ?? nil, with: mappings.last ?? nil) {
             for entry in try self.evaluate(mapping)?.entries ?? [] {
-                entries[entry.key] = entry.value
+                entries.updateValue(entry.value, forKey: entry.key)?.markOverridden()
             }
         }
         var variables: [String: String] = [:]
-        for (name, node) in entries.sorted(by: { $0.key < $1.key })
-        where self.service.environment[name] == nil {
+        for (name, node) in entries.sorted(by: { $0.key < $1.key }) {
+            guard self.service.environment[name] == nil else {
+                node.dismiss()
+                continue
+            }
             do { variables[name] = try self.resolvingDynamicReferences(in: node) } catch {
                 guard error.isKnownOnlyOnAWS else { throw error }
                 variables[name] = "unknown-" + name
-                self.stack.placeholders[name] = error.error.message
+                node.reject(because: "it gets a placeholder, because " + error.error.message)
+            }
+            // YAML reads an unquoted `True` as a Boolean, which is deployed in lower case.
+            if !node.node.isQuoted, let flag = node.text?.lowercased(), Bool(flag) != nil {
+                variables[name] = flag
             }
             guard VariableText.isName(name), variables[name]?.utf8.contains(0) != true else {
                 throw self.makeError(at: node, "\(name) cannot be an environment variable")

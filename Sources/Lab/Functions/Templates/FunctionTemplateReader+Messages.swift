@@ -10,32 +10,54 @@ import YAML
 
 /// Reads the queues, topics, buses and schedules that invoke functions or feed queues.
 ///
-/// A source that Atoll cannot run is never an error, because the rest of the template can run.
+/// A source that Atoll cannot run is no error, because the rest of the template can run.
 extension FunctionTemplateReader {
-    /// Returns the result of `read`; an error becomes an omission, and the result false.
-    func readOrOmit(_ part: String, _ read: () throws(ValueError) -> Bool) -> Bool {
-        do {
-            if try read() { return true }
-            self.omit(part)
+    enum SourceReading { case applied, disabled, rejected }
+
+    /// Reads a source of events, unless its `settings` disable it; a failure rejects `value`.
+    func readSource(
+        _ value: TemplateValue,
+        _ noun: String,
+        _ settings: TemplateValue?,
+        _ read: () throws(ValueError) -> Bool
+    ) -> SourceReading {
+        var reason = "Atoll does not run " + noun
+        do throws(ValueError) {
+            if let settings = try self.evaluate(settings), try !self.isEnabled(settings) {
+                value.dismiss()
+                self.omit(noun)
+                return .disabled
+            }
+            if try read() { return .applied }
         } catch {
-            self.omit("\(part) (\(error.error.message))")
+            reason += ", because " + error.error.message
         }
-        return false
+        value.reject(because: reason)
+        return .rejected
+    }
+
+    func readMessageEvent(_ event: TemplateValue, type: String, of function: String) {
+        let properties = event["Properties"]
+        let result = self.readSource(event, "the \(type) event of \(function)", properties) {
+            () throws(ValueError) in try self.addMessageEvent(event, type: type, of: function)
+        }
+        // Nothing in the application causes the event of a schedule.
+        guard result == .disabled, !type.hasPrefix("Schedule") else { return }
+        self.addIdleConsumer(function, of: "\(type) event", arn: properties?["Queue"])
     }
 
     /// Returns the name in the ARN of one of the region's resources; nil for any other value.
-    func localName(of node: YAMLNode?, in service: String) throws(ValueError) -> String? {
+    func localName(of node: TemplateValue?, in service: String) throws(ValueError) -> String? {
         let parts = try self.localText(of: node)?.split(separator: ":") ?? []
         return parts.count == 6 && parts[2] == service && parts[3] == self.region
             ? String(parts[5]) : nil
     }
 
     /// Returns false if Atoll does not deliver this SAM event.
-    func addMessageEvent(_ event: YAMLNode, type: String, of function: String) throws(ValueError)
-        -> Bool
+    private func addMessageEvent(_ event: TemplateValue, type: String, of function: String)
+        throws(ValueError) -> Bool
     {
         guard let properties = try self.evaluate(event["Properties"]) else { return false }
-        guard try self.isEnabled(properties) else { return false }
         switch type {
         case "SQS": return try self.addQueue(properties["Queue"], function: function, properties)
         case "SNS":
@@ -64,10 +86,9 @@ extension FunctionTemplateReader {
         }
     }
 
-    func isEnabled(_ properties: YAMLNode) throws(ValueError) -> Bool {
+    func isEnabled(_ properties: TemplateValue) throws(ValueError) -> Bool {
         let state = try self.text(of: properties["State"])
-        return try self.text(of: properties["Enabled"])?.lowercased() != "false"
-            && state != "DISABLED"
+        return try self.flag(of: properties["Enabled"]) != false && state != "DISABLED"
     }
 
     private func addSource(
@@ -82,7 +103,8 @@ extension FunctionTemplateReader {
     }
 
     /// Returns false if the ARN is not that of a queue in the region.
-    func addQueue(_ arn: YAMLNode?, function: String, _ properties: YAMLNode) throws(ValueError)
+    func addQueue(_ arn: TemplateValue?, function: String, _ properties: TemplateValue)
+        throws(ValueError)
         -> Bool
     {
         guard let queue = try self.localName(of: arn, in: "sqs"), try self.isEnabled(properties)
@@ -107,30 +129,35 @@ extension FunctionTemplateReader {
             }
             mapping.filters.append(pattern)
         }
-        return self.addSource(.queue(queue, mapping), of: function)
+        let source = MessageSource(function: function, origin: .queue(queue, mapping))
+        self.queueMappings.append((source, self.current, properties))
+        self.stack.messageSources.append(source)
+        return true
     }
 
-    private func integer(_ key: String, of parent: YAMLNode?, in range: ClosedRange<Int>)
+    func integer(_ key: String, of parent: TemplateValue?, in range: ClosedRange<Int>)
         throws(ValueError) -> Int?
     {
         try self.integer(of: self.evaluate(parent)?[key], named: key, in: range)
     }
 
-    func readSubscription(to arn: YAMLNode?, _ properties: YAMLNode) throws(ValueError)
+    func readSubscription(to arn: TemplateValue?, _ properties: TemplateValue) throws(ValueError)
         -> MessageRoute?
     {
         guard let topic = try self.localName(of: arn, in: "sns") else { return nil }
+        // The topic's ARN has the same region.
+        properties["Region"]?.dismiss()
         var attributes: [String: String] = [:]
         attributes["FilterPolicy"] = try self.document(of: properties["FilterPolicy"])?.compactText
         attributes["FilterPolicyScope"] = try self.text(of: properties["FilterPolicyScope"])
-        if try self.text(of: properties["RawMessageDelivery"])?.lowercased() == "true" {
+        if try self.flag(of: properties["RawMessageDelivery"]) == true {
             attributes["RawMessageDelivery"] = "true"
         }
         return .topic(topic, attributes: attributes)
     }
 
     /// `key` names the rule's pattern.
-    func readRule(_ rule: YAMLNode, key: String, target: YAMLNode) throws(ValueError)
+    func readRule(_ rule: TemplateValue, key: String, target: TemplateValue) throws(ValueError)
         -> MessageRoute?
     {
         guard let pattern = try self.document(of: rule[key]) else { return nil }
@@ -146,17 +173,24 @@ extension FunctionTemplateReader {
         return .bus(bus, pattern: pattern, target: members)
     }
 
-    private func readTransformer(of target: YAMLNode) throws(ValueError) -> EventTransformer? {
-        if let input = try self.text(of: target["Input"]) {
-            return EventTransformer(template: input)
+    private func readTransformer(of target: TemplateValue) throws(ValueError) -> EventTransformer? {
+        func makeTransformer(_ template: String) throws(ValueError) -> EventTransformer {
+            let transformer = EventTransformer(template: template)
+            guard let name = transformer.unknownVariable else { return transformer }
+            throw self.makeError(at: target, "its input has the variable \(name)")
         }
-        var settings = try self.json(of: target["InputTransformer"])
+        if let input = try self.text(of: target["Input"]) { return try makeTransformer(input) }
+        let written = try self.evaluate(target["InputTransformer"])
+        var settings: JSONValue = [:]
+        for key in ["InputPathsMap", "InputTemplate"] {
+            settings[key] = try self.json(of: written?[key])
+        }
         if let path = try self.text(of: target["InputPath"]), path != "$" {
             settings = ["InputPathsMap": ["part": .string(path)], "InputTemplate": "<part>"]
         }
-        guard let template = settings?["InputTemplate"]?.string else { return nil }
-        var transformer = EventTransformer(template: template)
-        for variable in settings?["InputPathsMap"]?.members ?? [] {
+        guard let template = settings["InputTemplate"]?.string else { return nil }
+        var transformer = try makeTransformer(template)
+        for variable in settings["InputPathsMap"]?.members ?? [] {
             let text = variable.value.string ?? ""
             guard let path = JSONPath(text) else {
                 throw self.makeError(at: target, "cannot use the path '\(text)'")
@@ -167,7 +201,8 @@ extension FunctionTemplateReader {
     }
 
     /// Returns false if the ARN is that of neither a function nor a queue in the region.
-    func addTarget(_ target: YAMLNode, arn: YAMLNode?, of route: MessageRoute) throws(ValueError)
+    func addTarget(_ target: TemplateValue, arn: TemplateValue?, of route: MessageRoute)
+        throws(ValueError)
         -> Bool
     {
         let transformer = try self.readTransformer(of: target)
@@ -182,7 +217,7 @@ extension FunctionTemplateReader {
         return self.addSource(.route(route), of: function, transformer: transformer)
     }
 
-    func addSchedule(_ properties: YAMLNode, target: YAMLNode, of function: String)
+    func addSchedule(_ properties: TemplateValue, target: TemplateValue, of function: String)
         throws(ValueError) -> Bool
     {
         guard let node = properties["Schedule"] ?? properties["ScheduleExpression"],
@@ -199,58 +234,8 @@ extension FunctionTemplateReader {
         return self.addSource(.schedule(text, expression), of: function, transformer: transformer)
     }
 
-    /// Reads a function's retries and failure queues, from its own properties and other resources.
-    func readRetries(of function: Resource) throws(ValueError) -> AsynchronousRetries {
-        func property(_ key: String) throws(ValueError) -> YAMLNode? {
-            let isSAM = function.type == Self.functionTypes[0]
-            return try self.evaluate(
-                function[key] ?? (isSAM ? self.global(key, of: "Function") : nil)
-            )
-        }
-        func queue(_ arn: YAMLNode?) throws(ValueError) -> String? {
-            let name = try self.localName(of: arn, in: "sqs")
-            if name == nil { self.omit("the failure destination of \(function.id)") }
-            return name
-        }
-        var retries = AsynchronousRetries()
-        for key in ["DeadLetterConfig", "DeadLetterQueue"] {
-            guard let target = try property(key) else { continue }
-            retries.deadLetterQueue = try queue(target["TargetArn"])
-        }
-        var config = try property("EventInvokeConfig")
-        for other in self.resources
-        where other.type == "AWS::Lambda::EventInvokeConfig" && other.index == function.index {
-            guard try self.findFunction(other["FunctionName"]) == function.id else { continue }
-            config = other.entry.value["Properties"]
-            self.handledResources.insert(other.id)
-        }
-        retries.count =
-            try self.integer("MaximumRetryAttempts", of: config, in: 0...2) ?? retries.count
-        if let age = try self.integer("MaximumEventAgeInSeconds", of: config, in: 60...21_600) {
-            retries.ageMax = .seconds(UInt64(age))
-        }
-        let destinations = try self.evaluate(config?["DestinationConfig"])
-        if let target = try self.evaluate(destinations?["OnFailure"]) {
-            retries.failureDestination = try queue(target["Destination"])
-        }
-        if destinations?["OnSuccess"] != nil {
-            self.omit("the success destination of \(function.id)")
-        }
-        return retries
-    }
-
-    /// Returns the attributes of a queue that decide when its messages are delivered.
-    func readAttributes(ofQueue queue: Resource) throws(ValueError) -> [String: String] {
-        var attributes: [String: String] = [:]
-        for key in ["VisibilityTimeout", "DelaySeconds"] {
-            attributes[key] = try self.text(of: queue[key])
-        }
-        attributes["RedrivePolicy"] = try self.document(of: queue["RedrivePolicy"])?.compactText
-        return attributes
-    }
-
     /// Evaluates a property that is either a structure or a string with JSON.
-    private func document(of node: YAMLNode?) throws(ValueError) -> JSONValue? {
+    func document(of node: TemplateValue?) throws(ValueError) -> JSONValue? {
         let value = try self.json(of: node)
         guard let node, let text = value?.string else { return value }
         guard let parsed = try? JSONValue(parsing: Array(text.utf8)) else {
@@ -260,11 +245,13 @@ extension FunctionTemplateReader {
     }
 
     /// Evaluates a node with all its members and elements.
-    private func json(of node: YAMLNode?) throws(ValueError) -> JSONValue? {
-        guard let value = try self.evaluate(node) else { return node?.isNull == true ? .null : nil }
+    func json(of node: TemplateValue?) throws(ValueError) -> JSONValue? {
+        guard let value = try self.evaluate(node) else {
+            return node?.node.isNull == true ? .null : nil
+        }
         if let text = value.text {
             // The result of an intrinsic function is always a string.
-            guard node?.text != nil, !value.isQuoted,
+            guard node?.text != nil, !value.node.isQuoted,
                 let literal = try? JSONValue(parsing: Array(text.utf8)),
                 literal.bool != nil || literal.numberText != nil
             else { return .string(text) }
@@ -275,8 +262,7 @@ extension FunctionTemplateReader {
         for element in value.elements {
             if let json = try self.json(of: element) { elements.append(json) }
         }
-        if case .mapping = value.content { return object }
-        return .array(elements)
+        return value.isMapping ? object : .array(elements)
     }
 }
 

@@ -49,6 +49,11 @@ extension FunctionTemplateReader {
             // CloudFormation generates different names for equal logical IDs in two stacks.
             if self.functions[name] != nil { name += "-\(resource.index)" }
             self.functions[name] = resource
+            resource.isUsed = false
+            // A function's own role often has the ID that SAM would give to the one that it adds.
+            if resource.isSAM, resource["Role"] == nil {
+                self.defineRole(id + "Role", named: id + "Role", nil)
+            }
             self.define(id, as: name)
             for attribute in [".Arn", ".Alias", ".Version"] {
                 self.define(id + attribute, as: self.makeARN("lambda", "function:\(name)"))
@@ -56,6 +61,7 @@ extension FunctionTemplateReader {
         case _ where Self.layerTypes.contains(resource.type):
             let arn = self.makeARN("lambda", "layer:\(id):\(resource.index + 1)")
             self.layers[arn] = resource
+            resource.isUsed = false
             self.define(id, as: arn)
             self.define(id + ".LayerVersionArn", as: arn)
         case "AWS::SQS::Queue":
@@ -76,6 +82,7 @@ extension FunctionTemplateReader {
             self.define(id, as: arn)
             self.define(id + ".TopicArn", as: arn)
             self.define(id + ".TopicName", as: topic)
+            self.topics[topic] = resource
         case "AWS::S3::Bucket":
             let bucket = name("BucketName").lowercased()
             _ = self.addResource(.s3, named: bucket, resource)
@@ -87,6 +94,8 @@ extension FunctionTemplateReader {
             self.define(id, as: bus)
             self.define(id + ".Name", as: bus)
             self.define(id + ".Arn", as: self.makeARN("events", "event-bus/\(bus)"))
+        case Self.roleType: self.defineRole(id, named: name("RoleName"), resource)
+        case Self.managedPolicyType: self.definePolicy(resource, named: name("ManagedPolicyName"))
         default: break
         }
     }
@@ -99,7 +108,7 @@ extension FunctionTemplateReader {
     ) -> String {
         let provided = ProvidedResource(service: service, name: name)
         self.stack.resources.append(provided)
-        self.handledTypes.insert(resource.type)
+        (resource.isUsed, resource.emulatedService) = (true, service.rawValue)
         return provided.key
     }
 
@@ -116,9 +125,10 @@ extension FunctionTemplateReader {
     private func defineExports() {
         for index in self.templates.indices {
             self.current = index
-            for output in self.templates[index].root["Outputs"]?.entries ?? [] {
-                guard let name = try? self.text(of: output.value["Export"]?["Name"]),
-                    let value = try? self.text(of: output.value["Value"])
+            for entry in self.templates[index].root["Outputs"]?.entries ?? [] {
+                let output = TemplateValue(entry.value)
+                guard let name = try? self.text(of: output["Export"]?["Name"]),
+                    let value = try? self.text(of: output["Value"])
                 else { continue }
                 for other in self.templates.indices where other != index {
                     self.templates[other].define(name, as: value)

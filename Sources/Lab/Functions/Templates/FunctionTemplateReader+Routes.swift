@@ -3,7 +3,6 @@ import Primitives
 import Services
 import TableTemplates
 import UserText
-import YAML
 
 /// Reads the routes of REST APIs, HTTP APIs and function URLs into one list.
 extension FunctionTemplateReader {
@@ -42,10 +41,10 @@ extension FunctionTemplateReader {
         }
         try self.forEachResource(ofTypes: ["AWS::Lambda::Url"]) { (url) throws(ValueError) in
             let function = try self.findFunction(url["TargetFunctionArn"])
-            try self.addFunctionURL(function, settings: url.entry.value["Properties"])
+            try self.addFunctionURL(function, settings: url.properties)
+            if function == nil { url.value.dismiss() }
         }
         try self.readGlobalFunctionURLs()
-        self.handledTypes.insert("AWS::Lambda::Permission")
     }
 
     /// Reads the URL that `Globals` gives every function; other routes keep the service's address.
@@ -53,10 +52,15 @@ extension FunctionTemplateReader {
         let (key, hasRoutes) = ("FunctionUrlConfig", !self.stack.routes.isEmpty)
         try self.forEachResource(ofTypes: [Self.functionTypes[0]]) {
             (function) throws(ValueError) in
-            guard function[key] == nil, !self.settings.skipped.contains(function.id),
-                let settings = try self.evaluate(self.global(key, of: "Function"))
+            let shared = self.global(key, of: "Function")
+            shared?.markOverridden()
+            guard function[key] == nil, !self.isSkipped(function),
+                let settings = try self.evaluate(shared)
             else { return }
-            guard !hasRoutes else { return self.omit("the function URLs of Globals") }
+            guard !hasRoutes else {
+                shared?.dismiss()
+                return self.omit("the function URLs of Globals")
+            }
             try self.addFunctionURL(function.id, settings: settings)
         }
     }
@@ -64,39 +68,35 @@ extension FunctionTemplateReader {
     /// Returns nil for a WebSocket API; `api` is nil for the API that SAM adds by itself.
     private func readAPI(_ api: Resource?, isREST: Bool = false) throws(ValueError) -> HTTPRoute? {
         let isREST = api.map { Self.restTypes.contains($0.type) } ?? isREST
-        let isSAM = api?.type.hasPrefix("AWS::Serverless::") ?? true
-        func property(_ key: String) -> YAMLNode? {
-            api?[key] ?? (isSAM ? self.global(key, of: isREST ? "Api" : "HttpApi") : nil)
-        }
+        let (isSAM, kind) = (api?.isSAM ?? true, isREST ? "Api" : "HttpApi")
+        func global(_ key: String) -> TemplateValue? { isSAM ? self.global(key, of: kind) : nil }
+        if isSAM { self.useGlobals(of: kind) }
         if let api {
             self.define(api.id, as: api.id)
             self.define(api.id + ".RootResourceId", as: "/")
             guard try self.text(of: api["ProtocolType"]) != "WEBSOCKET" else {
                 self.omit("the WebSocket API \(api.id)")
+                api.value.dismiss()
                 return nil
             }
         }
-        try self.omitAuthorization(property("Auth"))
-        if property("Cors") ?? property("CorsConfiguration") != nil { self.omit("CORS settings") }
+        for auth in [api?["Auth"], global("Auth")] { try self.rejectAuthorization(auth) }
         var route = HTTPRoute(api: isREST ? .rest : .http, method: "", path: "")
         route.payload = isREST ? .version1 : .version2
-        route.stage =
-            try self.localText(of: property("StageName")) ?? (isREST ? "Prod" : "$default")
+        let stage = Self.choose(api?["StageName"], over: global("StageName"))
+        route.stage = try self.localText(of: stage) ?? (isREST ? "Prod" : "$default")
         let key = isREST ? "Variables" : "StageVariables"
-        let shared = isSAM ? self.global(key, of: isREST ? "Api" : "HttpApi") : nil
-        route.stageVariables = self.readStageVariables(in: Self.merging(shared, with: api?[key]))
+        let variables = Self.merging(global(key), with: api?[key])
+        route.stageVariables = self.readStageVariables(in: variables)
         if isREST { route.binaryMediaTypes = try self.readBinaryMediaTypes(of: api, isSAM: isSAM) }
         return route
     }
 
     /// Merges mappings of variables, and omits each one whose value is not known.
-    private func readStageVariables(in mappings: [YAMLNode?]) -> [String: String] {
+    private func readStageVariables(in mappings: [TemplateValue?]) -> [String: String] {
         var variables: [String: String] = [:]
         for entry in mappings.flatMap({ (try? self.evaluate($0))?.entries ?? [] }) {
-            do { variables[entry.key] = try self.text(of: entry.value) } catch {
-                variables[entry.key] = nil
-                self.omit("the stage variable \(entry.key)")
-            }
+            variables[entry.key] = try? self.text(of: entry.value)
         }
         return variables
     }
@@ -104,7 +104,7 @@ extension FunctionTemplateReader {
     private func readBinaryMediaTypes(of api: Resource?, isSAM: Bool) throws(ValueError) -> [String]
     {
         let key = "BinaryMediaTypes"
-        var nodes: [YAMLNode] = []
+        var nodes: [TemplateValue] = []
         for list in Self.merging(isSAM ? self.global(key, of: "Api") : nil, with: api?[key]) {
             nodes += try self.evaluate(list)?.elements ?? []
         }
@@ -118,17 +118,7 @@ extension FunctionTemplateReader {
         }
     }
 
-    private func omitAuthorization(_ node: YAMLNode?) throws(ValueError) {
-        guard let auth = try self.evaluate(node) else { return }
-        let names =
-            (auth["Authorizers"]?.entries.map(\.key) ?? [])
-            + [auth["Authorizer"], auth["DefaultAuthorizer"]].compactMap { $0?.text }
-        for name in names where name != "NONE" { self.omit("the authorizer \(name)") }
-        if auth["ApiKeyRequired"]?.text == "true" { self.omit("API keys") }
-        if auth["ResourcePolicy"] != nil { self.omit("the API's resource policy") }
-    }
-
-    private func addRoute(_ route: HTTPRoute, at node: YAMLNode) throws(ValueError) {
+    func addRoute(_ route: HTTPRoute, at node: TemplateValue) throws(ValueError) {
         var route = route
         route.method = route.method.uppercased()
         if !route.path.hasPrefix("/"), route.path != HTTPRoute.defaultPath {
@@ -153,11 +143,9 @@ extension FunctionTemplateReader {
         self.stack.routes.append(route)
     }
 
-    private func addFunctionURL(_ function: String?, settings: YAMLNode?) throws(ValueError) {
+    private func addFunctionURL(_ function: String?, settings: TemplateValue?) throws(ValueError) {
         guard let settings else { return }
-        if try self.text(of: settings["AuthType"]) == "AWS_IAM" {
-            self.omit("the authorizer AWS_IAM")
-        }
+        try self.rejectAuthorization(ofRoute: settings)
         var route = HTTPRoute(api: .functionURL, method: "ANY", path: HTTPRoute.defaultPath)
         route.function = function
         route.payload = .version2
@@ -165,7 +153,11 @@ extension FunctionTemplateReader {
     }
 
     /// Applies the settings of a Lambda proxy integration, from any of their three spellings.
-    private func applyIntegration(payload: YAMLNode?, timeout: YAMLNode?, to route: inout HTTPRoute)
+    func applyIntegration(
+        payload: TemplateValue?,
+        timeout: TemplateValue?,
+        to route: inout HTTPRoute
+    )
         throws(ValueError)
     {
         if let node = payload, let text = try self.text(of: node) {
@@ -184,7 +176,7 @@ extension FunctionTemplateReader {
     private func readRouteEvents(of function: Resource, apis: [String: HTTPRoute])
         throws(ValueError)
     {
-        let id = self.settings.skipped.contains(function.id) ? nil : function.id
+        let id = self.isSkipped(function) ? nil : function.id
         try self.addFunctionURL(id, settings: self.evaluate(function["FunctionUrlConfig"]))
         for event in try self.evaluate(function["Events"])?.entries ?? [] {
             let type = event.value["Type"]?.text
@@ -211,8 +203,7 @@ extension FunctionTemplateReader {
                 api: self.resources.first { $0.id == api && $0.index == function.index },
                 isREST: type == "Api"
             )
-            try self.omitAuthorization(properties?["Auth"])
-            if properties?["RequestModel"] != nil { self.omit("request validation") }
+            try self.rejectAuthorization(properties?["Auth"])
             try self.addRoute(route, at: event.value)
         }
     }
@@ -242,11 +233,14 @@ extension FunctionTemplateReader {
             (method) throws(ValueError) in
             guard let path = try self.localText(of: method["ResourceId"]),
                 var route = try apis[self.localText(of: method["RestApiId"]) ?? ""]
-            else { return self.omit("the method \(method.id) of an API in another stack") }
+            else {
+                method.value.dismiss()
+                return self.omit("the method \(method.id) of an API in another stack")
+            }
             route.path = path
             route.method = try self.text(of: method["HttpMethod"]) ?? HTTPRoute.anyMethod
             route.authorizer = self.readAuthorizer(of: method)
-            try self.omitAuthorization(of: method)
+            try self.rejectAuthorization(ofRoute: method.properties)
             let integration = try self.evaluate(method["Integration"])
             try self.applyIntegration(
                 payload: nil,
@@ -257,7 +251,7 @@ extension FunctionTemplateReader {
                 route,
                 type: integration?["Type"],
                 uri: integration?["Uri"],
-                at: method.entry.value
+                at: method.value
             )
         }
     }
@@ -267,128 +261,59 @@ extension FunctionTemplateReader {
         try self.forEachResource(ofTypes: ["AWS::ApiGatewayV2::Integration"]) {
             let key = "\($0.index)-\($0.id)"
             integrations["integrations/" + key] = $0
+            $0.isUsed = false
             self.define($0.id, as: key)
         }
         try self.forEachResource(ofTypes: ["AWS::ApiGatewayV2::Route"]) {
             (resource) throws(ValueError) in
             guard var route = try apis[self.localText(of: resource["ApiId"]) ?? ""] else {
+                resource.value.dismiss()
                 return self.omit("the route \(resource.id)")
             }
             route.setKey(try self.text(of: resource["RouteKey"]) ?? HTTPRoute.defaultPath)
             route.authorizer = self.readAuthorizer(of: resource)
-            try self.omitAuthorization(of: resource)
+            try self.rejectAuthorization(ofRoute: resource.properties)
             let integration = try integrations[self.localText(of: resource["Target"]) ?? ""]
             try self.applyIntegration(
                 payload: integration?["PayloadFormatVersion"],
                 timeout: integration?["TimeoutInMillis"],
                 to: &route
             )
-            try self.addRoute(
+            let runs = try self.addRoute(
                 route,
                 type: integration?["IntegrationType"],
                 uri: integration?["IntegrationUri"],
-                at: resource.entry.value
+                at: resource.value
             )
+            if runs { integration?.isUsed = true }
         }
     }
 
-    private func omitAuthorization(of route: Resource) throws(ValueError) {
-        if let type = try self.text(of: route["AuthorizationType"]), type != "NONE" {
-            self.omit("the authorizer \(type)")
-        }
-        if try self.text(of: route["ApiKeyRequired"]) == "true" { self.omit("API keys") }
-        if route["RequestValidatorId"] != nil { self.omit("request validation") }
-    }
-
-    /// Adds a route whose integration runs only if it is a proxy to one of the functions.
-    private func addRoute(_ route: HTTPRoute, type: YAMLNode?, uri: YAMLNode?, at node: YAMLNode)
-        throws(ValueError)
-    {
+    /// Adds a route, and returns whether it runs, which it does as a proxy to one of the functions.
+    ///
+    /// Any other route has no settings that matter, because a call to it excludes a pass.
+    @discardableResult func addRoute(
+        _ route: HTTPRoute,
+        type: TemplateValue?,
+        uri: TemplateValue?,
+        at node: TemplateValue
+    ) throws(ValueError) -> Bool {
         var route = route
         let type = try self.text(of: type)?.uppercased() ?? "missing"
         route.function = type == "AWS_PROXY" ? try self.findFunction(uri) : nil
         if route.function == nil {
             let part = type == "AWS" ? "mapping templates" : "\(type) integration"
             self.omit("the \(part) of \(route.key)")
+            node.dismiss()
         }
         try self.addRoute(route, at: node)
-    }
-
-    // MARK: OpenAPI
-
-    private func readDefinition(of api: Resource, shared: HTTPRoute?) throws(ValueError) {
-        guard let shared else { return }
-        if let target = api["Target"] {
-            var route = shared
-            route.setKey(try self.text(of: api["RouteKey"]) ?? HTTPRoute.defaultPath)
-            route.function = try self.findFunction(target)
-            try self.addRoute(route, at: target)
-        }
-        let definition = try self.loadDefinition(of: api)
-        for path in definition?["paths"]?.entries ?? [] {
-            for operation in try self.evaluate(path.value)?.entries ?? [] {
-                // SAM wraps the operations of a function that has a condition in Fn::If.
-                let settings = try self.evaluate(operation.value)
-                guard
-                    let integration = try self.evaluate(
-                        settings?["x-amazon-apigateway-integration"]
-                    )
-                else { continue }
-                var route = shared
-                route.path = path.key == "/$default" ? HTTPRoute.defaultPath : path.key
-                route.method =
-                    operation.key == "x-amazon-apigateway-any-method"
-                    ? HTTPRoute.anyMethod : operation.key.uppercased()
-                let security = settings?["security"] ?? definition?["security"]
-                if security == nil, api.type.hasPrefix("AWS::Serverless::") {
-                    route.authorizer =
-                        self.readAuthorizer(ofEvent: nil, api: api, isREST: route.api == .rest)
-                }
-                for scheme in security?.elements.flatMap(\.entries) ?? [] where scheme.key != "NONE"
-                {
-                    route.authorizer =
-                        self.readAuthorizer(scheme, in: definition) ?? route.authorizer
-                        ?? self.readAuthorizer(
-                            named: scheme.key,
-                            ofSAM: api,
-                            isREST: route.api == .rest
-                        )
-                    self.omit("the authorizer \(scheme.key)")
-                }
-                try self.applyIntegration(
-                    payload: integration["payloadFormatVersion"],
-                    timeout: integration["timeoutInMillis"],
-                    to: &route
-                )
-                try self.addRoute(
-                    route,
-                    type: integration["type"],
-                    uri: integration["uri"],
-                    at: integration
-                )
-            }
-        }
-    }
-
-    private func loadDefinition(of api: Resource) throws(ValueError) -> YAMLNode? {
-        let body = api["DefinitionBody"] ?? api["Body"]
-        let include = body?["Fn::Transform"]?["Parameters"]?["Location"]
-        guard let location = include ?? api["DefinitionUri"] ?? api["BodyS3Location"] else {
-            return try self.evaluate(body)
-        }
-        guard let path = try? self.text(of: location), !path.hasPrefix("s3://") else {
-            self.omit("the OpenAPI definition of \(api.id) in S3")
-            return nil
-        }
-        do { return try StackTemplate.parseDocument(at: self.localPath(path)) } catch {
-            throw self.makeError(at: location, error.description, hint: error.hint)
-        }
+        return route.function != nil
     }
 }
 
 extension HTTPRoute {
     /// Sets the method and the path from `GET /orders` or `$default`.
-    fileprivate mutating func setKey(_ key: String) {
+    mutating func setKey(_ key: String) {
         let words = key.split(separator: " ", maxSplits: 1).map(String.init)
         self.method = words.count == 2 ? words[0] : Self.anyMethod
         self.path = words.last ?? Self.defaultPath

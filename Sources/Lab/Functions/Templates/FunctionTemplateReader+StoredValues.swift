@@ -13,7 +13,7 @@ extension FunctionTemplateReader {
 
     /// Defines the references to the values that can be evaluated so far.
     ///
-    /// `addresses` has the values of other stacks, by their references. The final call lists each
+    /// `addresses` has the values of other stacks, by their references. The final call rejects each
     /// value that stays unknown, which is no error because a function may not need it.
     func readStoredValues(addresses: [String: String], isFinal: Bool) {
         for (reference, value) in addresses where reference.hasPrefix("{{resolve:") {
@@ -22,11 +22,12 @@ extension FunctionTemplateReader {
         self.stack.storedValues = []
         try? self.forEachResource(ofTypes: Array(Self.stores.keys)) { resource in
             guard let store = Self.stores[resource.type] else { return }
+            resource.emulatedService = store.rawValue
             do throws(ValueError) {
                 self.stack.storedValues.append(try self.readStoredValue(resource, in: store))
             } catch {
-                let kind = store == .ssm ? "parameter" : "secret"
-                if isFinal { self.omit("the \(kind) \(resource.id) (\(error.error.message))") }
+                guard isFinal else { return }
+                resource.value.reject(because: "it is not created, because " + error.error.message)
             }
         }
         for index in self.templates.indices {
@@ -74,7 +75,7 @@ extension FunctionTemplateReader {
             self.define(id + ".Arn", as: prefix + "parameter/" + name.trimmingPrefix("/"))
             guard let value = try self.resolvingDynamicReferences(in: resource["Value"]),
                 !value.isEmpty
-            else { throw self.makeError(at: resource.entry.value, "it has no Value") }
+            else { throw self.makeError(at: resource.value, "it has no Value") }
             stored.value = value
             stored.isList = try self.text(of: resource["Type"]) == "StringList"
             self.define(id + ".Value", as: value)
@@ -84,7 +85,8 @@ extension FunctionTemplateReader {
         return stored
     }
 
-    private func generateSecret(_ node: YAMLNode?, seed: UInt64) throws(ValueError) -> String? {
+    private func generateSecret(_ node: TemplateValue?, seed: UInt64) throws(ValueError) -> String?
+    {
         guard let rules = try self.evaluate(node) else { return nil }
         let excluded = try self.text(of: rules["ExcludeCharacters"]) ?? ""
         var kinds = try self.text(of: rules["IncludeSpace"])?.lowercased() == "true" ? [" "] : []
@@ -107,15 +109,15 @@ extension FunctionTemplateReader {
     }
 
     /// Evaluates a text, and each `{{resolve:...}}` inside it.
-    func resolvingDynamicReferences(in node: YAMLNode?) throws(ValueError) -> String? {
+    func resolvingDynamicReferences(in node: TemplateValue?) throws(ValueError) -> String? {
         guard let node,
-            let text = try self.templates[self.current].textWithDynamicReferences(of: node)
+            let text = try self.templates[self.current].readTextWithDynamicReferences(node)
         else { return nil }
         var (result, rest) = ("", text[...])
         while let start = rest.firstRange(of: "{{resolve:")?.lowerBound,
             let end = rest[start...].firstRange(of: "}}")?.upperBound
         {
-            result += try rest[..<start] + self.resolve(String(rest[start..<end]), at: node)
+            result += try rest[..<start] + self.resolve(String(rest[start..<end]), at: node.node)
             rest = rest[end...]
         }
         return result + rest
@@ -126,7 +128,7 @@ extension FunctionTemplateReader {
         func lookUp(_ text: String) throws(ValueError) -> String {
             var scalar = node
             scalar.content = .scalar(text)
-            return try self.text(of: scalar) ?? ""
+            return try self.text(of: TemplateValue(scalar)) ?? ""
         }
         do { return try lookUp(reference) } catch {
             let parts = reference.dropLast(2).split(

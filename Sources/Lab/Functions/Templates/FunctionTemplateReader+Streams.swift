@@ -1,7 +1,6 @@
 import JSON
 import Services
 import TableTemplates
-import YAML
 
 /// Reads the subscriptions of functions to DynamoDB streams, and their other event sources.
 extension FunctionTemplateReader {
@@ -12,16 +11,12 @@ extension FunctionTemplateReader {
 
     func readStreamEvents() throws(ValueError) {
         try self.forEachResource(ofTypes: Self.functionTypes) { (function) throws(ValueError) in
-            guard !self.settings.skipped.contains(function.id) else { return }
+            guard !self.isSkipped(function) else { return function.value.dismiss() }
             for event in try self.evaluate(function["Events"])?.entries ?? [] {
                 let type = event.value["Type"]?.text ?? "unknown"
                 guard type != "Api", type != "HttpApi" else { continue }
                 guard type == "DynamoDB", let properties = event.value["Properties"] else {
-                    let isRead = self.readOrOmit("the \(type) event of \(function.id)") {
-                        () throws(ValueError) in
-                        try self.addMessageEvent(event.value, type: type, of: function.id)
-                    }
-                    if !isRead { self.addConsumer(function.id, ofEvent: event.value, type: type) }
+                    self.readMessageEvent(event.value, type: type, of: function.id)
                     continue
                 }
                 let arn = try self.text(of: properties["Stream"]) ?? ""
@@ -36,28 +31,30 @@ extension FunctionTemplateReader {
         }
         try self.forEachResource(ofTypes: ["AWS::Lambda::EventSourceMapping"]) {
             (mapping) throws(ValueError) in
-            let function = try self.findFunction(mapping["FunctionName"])
-            if let function, let arn = try self.localText(of: mapping["EventSourceArn"]),
-                let properties = mapping.entry.value["Properties"],
-                try self.addStream(arn, function: function, properties)
+            let function = try self.findFunctionResource(mapping["FunctionName"])
+            guard let properties = mapping.properties, !self.isSkipped(function) else {
+                return mapping.value.dismiss()
+            }
+            let arn = mapping["EventSourceArn"]
+            if let function, let text = try self.localText(of: arn),
+                try self.addStream(text, function: function.id, properties)
             {
                 return
             }
             let source = "event source mapping \(mapping.id)"
-            let isRead = self.readOrOmit("the " + source) { () throws(ValueError) in
-                guard let function, let properties = mapping.entry.value["Properties"] else {
-                    return false
-                }
-                return try self.addQueue(mapping["EventSourceArn"], function: function, properties)
+            let result = self.readSource(mapping.value, "the " + source, properties) {
+                () throws(ValueError) in
+                guard let function else { return false }
+                return try self.addQueue(arn, function: function.id, properties)
             }
-            if let function, !isRead {
-                self.addConsumer(function, of: source, arn: mapping["EventSourceArn"])
+            if let function, result == .disabled {
+                self.addIdleConsumer(function.id, of: source, arn: arn)
             }
         }
     }
 
     /// Returns false if the ARN is not that of a table's stream.
-    private func addStream(_ arn: String, function: String, _ properties: YAMLNode)
+    private func addStream(_ arn: String, function: String, _ properties: TemplateValue)
         throws(ValueError) -> Bool
     {
         let parts = arn.split(separator: "/")
@@ -72,9 +69,7 @@ extension FunctionTemplateReader {
                 .map { .integer($0) }
         }
         for key in ["Enabled", "BisectBatchOnFunctionError"] {
-            settings[key] = try self.text(of: properties[key]).map {
-                .bool($0.lowercased() == "true")
-            }
+            settings[key] = try self.flag(of: properties[key]).map { .bool($0) }
         }
         var types: [JSONValue] = []
         for node in try self.evaluate(properties["FunctionResponseTypes"])?.elements ?? [] {
@@ -88,12 +83,9 @@ extension FunctionTemplateReader {
             filters.append(["Pattern": .string(pattern)])
         }
         if !filters.isEmpty { settings["FilterCriteria"] = ["Filters": .array(filters)] }
-        if properties["DestinationConfig"] != nil {
-            self.omit("the failure destination of \(function)")
-        }
-        self.stack.streams.append(
-            StreamEventSource(function: function, table: String(parts[1]), settings: settings)
-        )
+        var source = StreamEventSource(function: function, table: "\(parts[1])", settings: settings)
+        source.onFailure = self.readDestination("OnFailure", in: properties["DestinationConfig"])
+        self.stack.streams.append(source)
         return true
     }
 }

@@ -8,23 +8,40 @@ import YAML
 /// Reads the functions of a service's templates, and their event sources, for one region.
 ///
 /// It evaluates a function's properties only if some event source invokes the function. A helper
-/// function that the CDK adds therefore needs no code.
+/// function that the CDK adds therefore needs no code. Every value records whether it was read, and
+/// ``auditTemplates()`` reports the others.
 final class FunctionTemplateReader {
     typealias ValueError = StackTemplate.ValueError
 
     /// A resource, with the index of its template.
-    struct Resource {
-        var index: Int
-        var entry: YAMLEntry
+    final class Resource {
+        let index: Int
+        let entry: YAMLEntry
+        let value: TemplateValue
+        let type: String
+        /// Whether the run uses the resource; nil if Atoll has no reader for it.
+        var isUsed: Bool?
+        /// The emulated service without which the resource does not exist.
+        var emulatedService: String?
+        /// An API's OpenAPI definition, and its file if that is not the template.
+        var definition: (value: TemplateValue?, file: String?)?
+
+        init(_ entry: YAMLEntry, index: Int) {
+            self.index = index
+            self.entry = entry
+            self.value = TemplateValue(entry.value, line: entry.line)
+            self.type = entry.value["Type"]?.text ?? ""
+        }
 
         var id: String { self.entry.key }
-        var type: String { self.entry.value["Type"]?.text ?? "" }
-        subscript(property: String) -> YAMLNode? { self.entry.value["Properties"]?[property] }
+        var isSAM: Bool { self.type.hasPrefix("AWS::Serverless::") }
+        var properties: TemplateValue? { self.value["Properties"] }
+        subscript(property: String) -> TemplateValue? { self.properties?[property] }
     }
 
     static let functionTypes = ["AWS::Serverless::Function", "AWS::Lambda::Function"]
     static let layerTypes = ["AWS::Serverless::LayerVersion", "AWS::Lambda::LayerVersion"]
-    private static let functionsMax = 100
+    static let functionsMax = 100
 
     let service: ServiceSettings
     let settings: FunctionSettings
@@ -36,19 +53,26 @@ final class FunctionTemplateReader {
     private(set) var resources: [Resource] = []
     /// The functions, by their names on AWS.
     var functions: [String: Resource] = [:]
-    /// The queues, by their names on AWS.
-    var queues: [String: Resource] = [:]
-    /// The logical IDs of further resources that `stack` describes, beside `handledTypes`.
-    var handledResources: Set<String> = []
+    /// The same by logical ID, once all references are defined.
+    lazy var functionsByID = Dictionary(grouping: self.functions.values, by: \.id)
+    /// The queues and the topics, by their names on AWS.
+    var queues: [String: Resource] = [:], topics: [String: Resource] = [:]
+    /// The `Globals` of each template.
+    private(set) var globals: [TemplateValue?] = []
+    /// The parts besides resources that the run uses, with the indices of their templates.
+    var usedParts: [(index: Int, part: StackTemplate.AuditedPart)] = []
+    /// The mappings from queues, for the checks that need their functions and their queues.
+    var queueMappings: [(source: MessageSource, index: Int, value: TemplateValue)] = []
+    var permissions = PermissionIndex()
     /// The index of each route in `stack`, by its method and the shape of its path.
     var routeIndices: [[String]: Int] = [:]
     private var omitted: Set<String> = []
+    /// The logical IDs of the functions that would run, if their code or settings could be read.
+    var unreadableFunctions: Set<String> = []
     /// The paths of the archives that are known to be valid.
     var checkedArchives: Set<String> = []
     /// The layers of the templates, by ARN.
     var layers: [String: Resource] = [:]
-    /// The types of the resources that `stack` describes, or that only connect other resources.
-    var handledTypes = Set(functionTypes + layerTypes + ["AWS::CDK::Metadata"])
 
     init(_ service: ServiceSettings, _ settings: FunctionSettings, region: String) {
         self.service = service
@@ -64,8 +88,9 @@ final class FunctionTemplateReader {
     {
         self.templates = try StackTemplate.open(deployment, tables: tables)
         self.resources = self.templates.enumerated().flatMap { index, template in
-            template.resources.map { Resource(index: index, entry: $0) }
+            template.resources.map { Resource($0, index: index) }
         }
+        self.globals = self.templates.map { $0.root["Globals"].map { TemplateValue($0) } }
         self.stack.declaredFunctions = self.templates.flatMap { template in
             (template.root["Resources"]?.entries ?? []).filter {
                 Self.functionTypes.contains($0.value["Type"]?.text ?? "")
@@ -78,6 +103,7 @@ final class FunctionTemplateReader {
             self.readStoredValues(addresses: addresses, isFinal: true)
             try self.readStreamEvents()
             self.readSubscribers()
+            self.indexPermissions()
             try self.readInvokedFunctions()
         } catch {
             throw error.error
@@ -86,8 +112,11 @@ final class FunctionTemplateReader {
             let message = "has more than \(Self.functionsMax) functions to run"
             throw InputError(deployment.path, message, hint: "Leave some out with skip.")
         }
-        self.readConsumerFunctions(atMost: Self.functionsMax)
-        self.listOtherResources()
+        self.readConsumerFunctions()
+        self.readInvocableFunctions()
+        self.readQueuesAndTopics()
+        do { try self.checkQueueMappings() } catch { throw error.error }
+        self.auditTemplates()
         return self.stack
     }
 
@@ -95,17 +124,13 @@ final class FunctionTemplateReader {
         let invoked = Set(
             self.stack.routes.compactMap(\.function) + self.stack.streams.map(\.function)
         )
-        let consumers = Set(self.stack.messageSources.map(\.function))
         var seen: Set<String> = []
         for (name, resource) in self.functions.sorted(by: { $0.key < $1.key }) {
             self.current = resource.index
-            guard invoked.contains(resource.id) else {
-                if !consumers.contains(resource.id) { self.omit("the function \(resource.id)") }
-                continue
-            }
+            guard invoked.contains(resource.id) else { continue }
             guard seen.insert(resource.id).inserted else {
                 throw self.makeError(
-                    at: resource.entry.value,
+                    at: resource.value,
                     "two stacks have a function \(resource.id)",
                     hint: "Make each stack's template a service of its own."
                 )
@@ -114,59 +139,44 @@ final class FunctionTemplateReader {
         }
     }
 
-    private func listOtherResources() {
-        let others = self.resources.filter {
-            !self.handledTypes.contains($0.type) && !StackTemplate.isTable($0.entry.value)
-                && !self.handledResources.contains($0.id)
-        }
-        for (type, group) in Dictionary(grouping: others, by: \.type).sorted(by: { $0.key < $1.key }
-        ) {
-            let name = type.hasPrefix("AWS::") ? String(type.dropFirst(5)) : type
-            self.omit(group.count == 1 ? "\(name) \(group[0].id)" : "\(group.count) × \(name)")
-        }
-        for template in self.templates {
-            for part in template.omissions { self.omit(part) }
-            for region in template.otherRegions.subtracting(self.service.regions).sorted() {
-                self.omit("the resources in \(region)")
-            }
-            let transform = template.root["Transform"]
-            for name in ([transform] + (transform?.elements ?? [])).compactMap({ $0?.text })
-            where !name.hasPrefix("AWS::") {
-                self.omit("the macro \(name)")
-            }
-        }
-    }
-
     // MARK: Values
 
     /// Calls `body` for each resource of these types, with its template as the current one.
+    ///
+    /// The run uses each of them, unless that is decided already or `body` decides otherwise.
     func forEachResource(ofTypes types: [String], _ body: (Resource) throws(ValueError) -> Void)
         throws(ValueError)
     {
-        self.handledTypes.formUnion(types)
         for resource in self.resources where types.contains(resource.type) {
             self.current = resource.index
+            resource.isUsed = resource.isUsed ?? true
             try body(resource)
         }
     }
 
-    func evaluate(_ node: YAMLNode?) throws(ValueError) -> YAMLNode? {
-        try self.templates[self.current].evaluate(node)
+    func evaluate(_ node: TemplateValue?) throws(ValueError) -> TemplateValue? {
+        try self.templates[self.current].read(node)
     }
 
-    func text(of node: YAMLNode?) throws(ValueError) -> String? {
-        try self.templates[self.current].text(of: node)
+    func text(of node: TemplateValue?) throws(ValueError) -> String? {
+        guard let node, let value = try self.evaluate(node) else { return nil }
+        guard let text = value.text else { throw self.makeError(at: node, "expected a string") }
+        return text
+    }
+
+    func flag(of node: TemplateValue?) throws(ValueError) -> Bool? {
+        try self.text(of: node).map { $0.lowercased() == "true" }
     }
 
     /// Returns nil also for a value that only AWS knows.
-    func localText(of node: YAMLNode?) throws(ValueError) -> String? {
+    func localText(of node: TemplateValue?) throws(ValueError) -> String? {
         do { return try self.text(of: node) } catch {
             guard error.isKnownOnlyOnAWS else { throw error }
             return nil
         }
     }
 
-    func integer(of node: YAMLNode?, named name: String, in range: ClosedRange<Int>)
+    func integer(of node: TemplateValue?, named name: String, in range: ClosedRange<Int>)
         throws(ValueError) -> Int?
     {
         guard let node, let text = try self.text(of: node) else { return nil }
@@ -181,8 +191,23 @@ final class FunctionTemplateReader {
     }
 
     /// Returns a property of the current template's `Globals`, which SAM applies to a whole kind.
-    func global(_ property: String, of kind: String) -> YAMLNode? {
-        self.templates[self.current].root["Globals"]?[kind]?[property]
+    func global(_ property: String, of kind: String) -> TemplateValue? {
+        self.globals[self.current]?[kind]?[property]
+    }
+
+    /// Returns a resource's own value, or else the one that `Globals` gives it.
+    ///
+    /// SAM merges two mappings. The one in `Globals` then stays unread, and so is reported.
+    static func choose(_ own: TemplateValue?, over global: TemplateValue?) -> TemplateValue? {
+        if own != nil, let global, !global.isMapping || global.isIntrinsic {
+            global.markOverridden()
+        }
+        return own ?? global
+    }
+
+    /// Returns a function's property, which may come from `Globals`.
+    func property(_ key: String, ofFunction function: Resource) -> TemplateValue? {
+        Self.choose(function[key], over: function.isSAM ? self.global(key, of: "Function") : nil)
     }
 
     /// Resolves a path against the folder of the current template.
@@ -193,10 +218,11 @@ final class FunctionTemplateReader {
         return Files.resolvingSymlinks(path.hasPrefix("/") ? path : folder + "/" + path)
     }
 
-    func makeError(at node: YAMLNode, _ message: String, hint: String = "") -> ValueError {
-        self.templates[self.current].makeError(at: node, message, hint: hint)
+    func makeError(at node: TemplateValue, _ message: String, hint: String = "") -> ValueError {
+        self.templates[self.current].makeError(about: node, message, hint: hint)
     }
 
+    /// Lists a part that does not run, and that has no effect unless the run needs it.
     func omit(_ part: String) {
         if self.omitted.insert(part).inserted { self.stack.omissions.append(part) }
     }
@@ -204,10 +230,15 @@ final class FunctionTemplateReader {
     /// Returns the logical ID of the function that a name, an ARN or an integration's URI names.
     ///
     /// The result is nil if the function is skipped, or if the templates do not define it.
-    func findFunction(_ node: YAMLNode?) throws(ValueError) -> String? {
-        guard let text = try self.localText(of: node) else { return nil }
-        let start = text.firstRange(of: ":function:")?.upperBound ?? text.startIndex
-        let name = String(text[start...].prefix { $0 != ":" && $0 != "/" })
-        return self.functions[name].flatMap { self.settings.skipped.contains($0.id) ? nil : $0.id }
+    func findFunction(_ node: TemplateValue?) throws(ValueError) -> String? {
+        try self.findFunctionResource(node).flatMap { self.isSkipped($0) ? nil : $0.id }
+    }
+
+    func findFunctionResource(_ node: TemplateValue?) throws(ValueError) -> Resource? {
+        try self.localText(of: node).flatMap { self.functions[FunctionDefinition.name(in: $0)] }
+    }
+
+    func isSkipped(_ function: Resource?) -> Bool {
+        function.map { self.settings.skipped.contains($0.id) } == true
     }
 }

@@ -3,19 +3,19 @@ import DynamoAPI
 import JSON
 import Primitives
 
-/// A queue, a topic, an event bus or a schedule that invokes a function.
+/// A queue, a topic, an event bus, a schedule or the functions that invoke a function.
 struct MessageSource: Sendable {
     enum Origin: Sendable {
         case queue(String, QueueMapping)
         case route(MessageRoute)
         case schedule(String, ScheduleExpression)
+        /// Other functions invoke it asynchronously, or have it as their destination.
+        case invocations
     }
 
     var function: String
     var origin: Origin
     var transformer: EventTransformer?
-    /// The handling of failures, unless the origin is a queue.
-    var retries = AsynchronousRetries()
 
     /// The origin, as a noun phrase without an article.
     var name: String {
@@ -23,15 +23,16 @@ struct MessageSource: Sendable {
         case .queue(let name, _): "queue \(name)"
         case .route(let route): route.name
         case .schedule(let text, _): "schedule \(text)"
+        case .invocations: "asynchronous invocations"
         }
     }
 
-    /// The service whose emulator holds the messages; nil for a schedule.
+    /// The service whose emulator holds the messages, if one does.
     var service: ProvidedResource.Service? {
         switch self.origin {
         case .queue: .sqs
         case .route(let route): route.service
-        case .schedule: nil
+        case .schedule, .invocations: nil
         }
     }
 
@@ -76,14 +77,21 @@ struct QueueFeed: Sendable {
     var transformer: EventTransformer?
 }
 
-/// The settings with which Lambda handles a failed asynchronous invocation.
+/// The receiver of a dead letter, or of the record of an invocation, in the function's region.
+enum MessageDestination: Sendable {
+    case queue(String), topic(String), bus(String)
+    /// A function, by its logical ID.
+    case function(String)
+}
+
+/// The settings with which Lambda handles an asynchronous invocation.
 struct AsynchronousRetries: Sendable {
     var count = 2
     var ageMax: Nanoseconds = .seconds(21_600)
-    /// The queue that receives the event after its last attempt.
-    var deadLetterQueue: String?
-    /// The queue that receives a record of the invocation after its last attempt.
-    var failureDestination: String?
+    /// The receiver of the event itself after its last attempt.
+    var deadLetters: MessageDestination?
+    /// The receivers of a record of the invocation after its last attempt.
+    var onFailure, onSuccess: MessageDestination?
 }
 
 extension FunctionStack {
@@ -95,6 +103,6 @@ extension FunctionStack {
         }
         self.messageSources.removeAll(where: isLeftOut)
         let used = Set(self.messageSources.map(\.function))
-        self.functions.removeAll { $0.isOptional && !used.contains($0.id) }
+        self.functions.removeAll { $0.isOptional && !$0.isInvocable && !used.contains($0.id) }
     }
 }

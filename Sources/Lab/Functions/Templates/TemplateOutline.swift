@@ -12,6 +12,33 @@ public enum TemplateOutline {
         public var path: String
     }
 
+    /// A way other than HTTP in which work reaches a function.
+    public enum Input: Equatable, Sendable {
+        case queue(String)
+        case topic(String)
+        case bus(String)
+        /// The stream of a table.
+        case stream(String)
+        case schedule
+    }
+
+    /// The ways into a template's functions, and the services that an emulator must provide.
+    public struct Entrances: Sendable {
+        public var routes: [Route]
+        public var inputs: [Input]
+        public var emulated: Set<String>
+
+        public init(routes: [Route] = [], inputs: [Input] = [], emulated: Set<String> = []) {
+            (self.routes, self.inputs, self.emulated) = (routes, inputs, emulated)
+        }
+    }
+
+    /// The command of the emulator that Atoll recommends.
+    public static let emulatorCommand = "moto_server -p $PORT"
+
+    /// A function's least memory, which is also valid as a timeout or a capacity.
+    private static let numberGuess = "128"
+
     /// Returns a valid value, where one is known, for each parameter without a default.
     ///
     /// A parameter that the template uses as a region gets one of `regions`.
@@ -39,7 +66,7 @@ public enum TemplateOutline {
             let allowed = entry.value["AllowedValues"]?.elements.compactMap(\.text) ?? []
             let other =
                 entry.value["Type"]?.text == "Number"
-                ? entry.value["MinValue"]?.text ?? "1" : "example"
+                ? entry.value["MinValue"]?.text ?? Self.numberGuess : "example"
             values[entry.key] =
                 allowed.first { !values.values.contains($0) } ?? allowed.first ?? other
         }
@@ -70,12 +97,12 @@ public enum TemplateOutline {
         return stages
     }
 
-    /// Lists the HTTP routes that Atoll can serve.
-    public static func readRoutes(from path: String, region: String, parameters: [String: String])
-        throws(InputError) -> [Route]
+    /// Lists the routes and other inputs that Atoll can serve.
+    public static func read(from path: String, region: String, parameters: [String: String])
+        throws(InputError) -> Entrances
     {
         let service = ServiceSettings(name: "api", template: path, region: region)
-        guard let settings = service.functions else { return [] }
+        guard let settings = service.functions else { return Entrances() }
         let deployment =
             StackDeployment(
                 service: service.name,
@@ -85,11 +112,36 @@ public enum TemplateOutline {
             )
         let stack = try FunctionTemplateReader(service, settings, region: region)
             .read(deployment, tables: DeployedTables(), addresses: [:])
-        return stack.routes.filter { $0.function != nil }.map {
+        let routes = stack.routes.filter { $0.function != nil }.map {
             Route(
                 method: $0.method == HTTPRoute.anyMethod ? nil : $0.method,
                 path: $0.path == HTTPRoute.defaultPath ? "/" : $0.path
             )
         }
+        return Entrances(
+            routes: routes,
+            inputs: self.listInputs(of: stack),
+            emulated: stack.neededEmulators.union(stack.storedValues.map(\.store.rawValue))
+        )
+    }
+
+    /// Returns the inputs, beginning with those that a program outside the template likely feeds.
+    private static func listInputs(of stack: FunctionStack) -> [Input] {
+        let convert = { (route: MessageRoute) -> Input in
+            switch route {
+            case .topic(let name, _): .topic(name)
+            case .bus(let name, _, _): .bus(name)
+            }
+        }
+        var (messages, schedules) = (stack.feeds.map { convert($0.route) }, [Input]())
+        for source in stack.messageSources {
+            switch source.origin {
+            case .queue(let name, _): messages.append(.queue(name))
+            case .route(let route): messages.append(convert(route))
+            case .schedule: schedules.append(.schedule)
+            case .invocations: break
+            }
+        }
+        return messages + stack.streams.map { .stream($0.table) } + schedules
     }
 }

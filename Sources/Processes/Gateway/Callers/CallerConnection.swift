@@ -17,6 +17,7 @@ final class CallerConnection {
     }
 
     let copy: CallerEndpoints.Copy
+    let authorizer: CallerAuthorizer?
     private let endpoints: CallerEndpoints
     private var phase = Phase.responded
     /// The region of the latest call.
@@ -27,7 +28,9 @@ final class CallerConnection {
     private var resolvedRegions: Set<String> = []
     private var response: (timer: LoopTimer, bytes: Int, deliver: () -> Void)?
 
-    init(of copy: CallerEndpoints.Copy, _ endpoints: CallerEndpoints) {
+    init(of copy: CallerEndpoints.Copy, _ endpoints: CallerEndpoints, authorizer: CallerAuthorizer?)
+    {
+        self.authorizer = authorizer
         (self.copy, self.endpoints, self.target) = (copy, endpoints, copy.region)
     }
 

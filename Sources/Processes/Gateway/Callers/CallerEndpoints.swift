@@ -8,12 +8,11 @@ final class CallerEndpoints {
         var region: String
         /// The name in histories, such as `api@us-east-1`.
         var name: String
-        /// The only regions in which the copy may use each of these tables.
-        var tableRegions: [String: [String]]?
     }
 
     private struct Endpoint {
         var listener: TCPListener
+        var authorizer: CallerAuthorizer?
         var expiry: LoopTimer
     }
 
@@ -35,28 +34,29 @@ final class CallerEndpoints {
             throw APIError(400, "\"run\" and \"service\" must have 1 to \(Self.nameBytesMax) bytes")
         }
         let name = "\(request.service)@\(request.region)"
-        let copy = Copy(
-            run: request.run,
-            region: request.region,
-            name: name,
-            tableRegions: request.tableRegions
-        )
+        let copy = Copy(run: request.run, region: request.region, name: name)
         let listener: TCPListener
+        var authorizer: CallerAuthorizer?
         if let known = self.endpoints[copy] {
             known.expiry.cancel()
-            listener = known.listener
+            (listener, authorizer) = (known.listener, known.authorizer)
         } else {
-            listener = try self.listen(for: copy, port: request.port ?? 0)
+            if let role = request.role {
+                authorizer = try CallerAuthorizer(role, on: self.gateway.loop)
+            }
+            listener = try self.listen(for: copy, authorizer, port: request.port ?? 0)
         }
         let lease = self.gateway.limits.callerLease
         let expiry = self.gateway.loop.startTimer(afterNanoseconds: lease) {
             self.close { $0 == copy }
         }
-        self.endpoints[copy] = Endpoint(listener: listener, expiry: expiry)
-        return .init { $0.port = listener.port }
+        self.endpoints[copy] = Endpoint(listener: listener, authorizer: authorizer, expiry: expiry)
+        return .init { ($0.port, $0.denials) = (listener.port, authorizer?.denials) }
     }
 
-    private func listen(for copy: Copy, port: UInt16) throws(APIError) -> TCPListener {
+    private func listen(for copy: Copy, _ authorizer: CallerAuthorizer?, port: UInt16)
+        throws(APIError) -> TCPListener
+    {
         do throws(GatewayError) { _ = try self.gateway.region(named: copy.region) } catch {
             throw APIError(400, error.message)
         }
@@ -66,7 +66,8 @@ final class CallerEndpoints {
         }
         do throws(LoopError) {
             return try self.gateway.loop.listen(port: port) {
-                self.gateway.acceptClient($0, for: nil, caller: CallerConnection(of: copy, self))
+                let caller = CallerConnection(of: copy, self, authorizer: authorizer)
+                self.gateway.acceptClient($0, for: nil, caller: caller)
             }
         } catch {
             throw APIError(409, "cannot open the endpoint of \(copy.name): \(error.description)")

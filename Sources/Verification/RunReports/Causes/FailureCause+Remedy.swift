@@ -22,7 +22,9 @@ extension FailureCause.Kind {
         case .hangingRequests: "Give the SDK a short timeout and few retries."
         case .hiddenErrors: Anomaly.hiddenError.fix()
         case .indexLag, .pausedIndex: Anomaly.staleRead.fix(given: [.laggingIndex])
-        case .missingJourneys: "Store what you confirm in a global table, before you respond."
+        case .missingJourneys:
+            "Check that each write has a key of its own, and reaches a global table before you "
+                + "respond."
         case .missingTable: "Give the table a replica in every region that serves customers."
         case .noFailover:
             "Move to another region when requests fail, by a health check or in the client."

@@ -11,7 +11,7 @@ Resources:
       RedrivePolicy: {deadLetterTargetArn: !GetAtt Failed.Arn, maxReceiveCount: 2}
   Steps:
     Type: AWS::SQS::Queue
-    Properties: {FifoQueue: true, VisibilityTimeout: 3600}
+    Properties: {FifoQueue: true, ContentBasedDeduplication: true, VisibilityTimeout: 3600}
   Copies:
     Type: AWS::SQS::Queue
     Properties: {VisibilityTimeout: 3600}
