@@ -5,11 +5,25 @@ import random
 
 import pytest
 from applications.test_deployed_tables import REGION, stack, table, write, write_assembly
+from applications.test_functions import arn, resource
 
 from command_line.test_init import atoll
 
 REGIONS = ["us-east-1", "eu-west-1", "us-west-2", "eu-north-1", "ap-southeast-2"]
 NAMES = [None, "cart", "${AWS::StackName}-cart", "cart-${AWS::Region}"]
+EVENTS = {
+    "SQS": {"Queue": arn("Jobs")},
+    "SNS": {"Topic": {"Ref": "News"}},
+    "EventBridgeRule": {"Pattern": {"source": ["app"]}},
+    "DynamoDB": {"Stream": {"Fn::GetAtt": "Cart.StreamArn"}, "StartingPosition": "LATEST"},
+    "Schedule": {"Schedule": "rate(1 minute)"},
+}
+WORK = """
+import boto3
+cart = boto3.resource("dynamodb").Table("cart")
+def handler(event, context):
+    cart.put_item(Item={"id": context.aws_request_id})
+"""
 
 
 def generate_template(place, choose):
@@ -64,7 +78,35 @@ def generate_serverless(place, choose):
     write(folder / "serverless.yml", {"service": "shop"} | parts)
 
 
-@pytest.mark.parametrize("generate", [generate_template, generate_assembly, generate_serverless])
+def generate_consumer(place, choose):
+    """Writes a template without routes, in any place, with parameters that lack a default."""
+    cart = table("cart")
+    cart["Properties"]["StreamSpecification"] = {"StreamViewType": "KEYS_ONLY"}
+    kind, event = choose.choice(list(EVENTS.items()))
+    sizes = {"MemorySize": {"Ref": "Memory"}, "Timeout": {"Ref": "Timeout"}}
+    sizes = dict(choose.sample(sorted(sizes.items()), choose.randint(0, 2)))
+    template = consumer(kind, event, cart, **sizes)
+    template["Parameters"] = {size["Ref"]: {"Type": "Number"} for size in sizes.values()}
+    folder = place / choose.choice([".", "infra", "services/cart/infra"])
+    write(folder / "template.yaml", template)
+    (folder / "work.py").write_text(WORK)
+
+
+def consumer(kind, event, cart, **settings):
+    events = {"Event": {"Type": kind, "Properties": event}}
+    code = {"Runtime": "python3.12", "Handler": "work.handler", "Events": events}
+    resources = {
+        "Cart": cart,
+        "Work": resource("Serverless::Function", **code, **settings),
+        "Jobs": resource("SQS::Queue", VisibilityTimeout=900),
+        "News": resource("SNS::Topic"),
+    }
+    return {"Transform": "AWS::Serverless-2016-10-31", "Resources": resources}
+
+
+@pytest.mark.parametrize(
+    "generate", [generate_template, generate_assembly, generate_serverless, generate_consumer]
+)
 @pytest.mark.parametrize("seed", range(30))
 def test_the_check_accepts_the_draft_of_a_complete_project(tmp_path, generate, seed):
     generate(tmp_path, random.Random(seed))
@@ -76,6 +118,36 @@ def test_the_check_accepts_the_draft_of_a_complete_project(tmp_path, generate, s
     found = json.loads(done.stdout)
     assert "cart" in " ".join(found["tables"]).lower()
     assert set(found["regions"]) <= set(REGIONS)
+
+
+@pytest.mark.parametrize("kind", ["SQS", pytest.param("SNS", marks=pytest.mark.release)])
+def test_the_draft_for_a_consumer_meets_its_fault_and_gets_duplicates(tmp_path, kind):
+    write(tmp_path / "template.yaml", consumer(kind, EVENTS[kind], table("cart"), Timeout=30))
+    (tmp_path / "work.py").write_text(WORK)
+    assert "--all-orders" not in atoll(tmp_path, "init").stdout
+    path = tmp_path / "atoll.yaml"
+    step = "  - {at: 0s, fault: request --effect duplicate-delivery --times 2 --for 4s}\n"
+    path.write_text(path.read_text().replace("steps:\n", "steps:\n" + step))
+    report = json.loads(atoll(tmp_path, "run", "atoll.yaml", "--json").stdout)
+    assert report["verdict"] == "held" and report["steps"][0]["outcome"] == "hit 2 requests"
+    assert len(report["steps"]) == 2
+    first = report["messages"][0]
+    assert first["deliveries"] >= first["processed"] + 2 and first["processed"] > 5
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("kind", ["DynamoDB", "EventBridgeRule", "Schedule"])
+def test_the_draft_for_another_input_reaches_its_function(tmp_path, kind):
+    cart = table("cart")
+    cart["Properties"]["StreamSpecification"] = {"StreamViewType": "KEYS_ONLY"}
+    write(tmp_path / "template.yaml", consumer(kind, EVENTS[kind], cart, Timeout=30))
+    # A stream function that wrote to its own table would never end.
+    code = "def handler(event, context): pass" if kind == "DynamoDB" else WORK
+    (tmp_path / "work.py").write_text(code)
+    atoll(tmp_path, "init")
+    done = atoll(tmp_path, "run", "atoll.yaml")
+    # Each region's stream has every change.
+    assert "delivered twice" in done.stdout if kind == "DynamoDB" else done.returncode == 0
 
 
 def test_a_cdk_program_is_no_server(tmp_path):

@@ -17,7 +17,8 @@ struct ExperimentDraft {
         self.survey = survey
         self.routing = RoutingDraft(survey.records, regions: survey.servingRegions)
         self.lines = [
-            "title: The application loses a region",
+            "title: The application "
+                + (survey.input == nil ? "loses a region" : "meets a fault of DynamoDB"),
             "regions: \(Self.formatList(survey.regions))",
         ]
         self.addClock()
@@ -26,10 +27,48 @@ struct ExperimentDraft {
                 "Run cdk synth, then atoll init with a new file name, to use the CDK's stacks."
             )
         }
+        if let folder = survey.folderWithoutPlan {
+            let place =
+                folder.isEmpty ? "" : " in " + TextEscaper.escapeForTerminal(folder, max: 200)
+            self.ask(
+                "To use Terraform's resources, run terraform plan -out plan && terraform show "
+                    + "-json plan > plan.json\(place), then atoll init with a new file name."
+            )
+        }
         self.addParameters()
         self.addTables()
         if let setup = survey.setup { self.lines.append("setup: \(Self.quote(setup))") }
         self.addServices()
+        if let input = survey.input { self.addSender(to: input) } else { self.addCustomers() }
+        for reason in survey.skipped.prefix(Self.skippedMax) {
+            self.lines.append("# Not used: " + TextEscaper.escapeForTerminal(reason, max: 400))
+        }
+    }
+
+    private mutating func addSender(to input: TemplateOutline.Input) {
+        let sender = SenderDraft(input, tables: self.survey.tables)
+        self.ask(sender.request)
+        if !sender.lines.isEmpty {
+            self.lines += ["program: |", "  python3 - <<'END'"]
+            self.lines += (sender.lines + ["END"]).map { "  " + $0 }
+        }
+        var limits = ["lost = 0", "failed messages = 0", "dead letters = 0"]
+        var fault = "endpoint \(self.survey.regions[0]) --shape errors --for 10s"
+        switch input {
+        case .stream(let table):
+            // The program itself needs DynamoDB, so the fault must leave the endpoint alone.
+            limits = ["lost = 0"]
+            fault = "pause-stream \(table) --for 10s"
+        case .schedule: fault = "endpoint \(self.survey.regions[0]) --shape errors --for 2m"
+        case .queue, .topic, .bus: break
+        }
+        self.lines += [
+            "steps:", "  - {at: 5s, fault: \(fault)}",
+            "expect: [\(limits.joined(separator: ", "))]",
+        ]
+    }
+
+    private mutating func addCustomers() {
         self.addRouter()
         self.lines += [
             "customers:", "  regions: all", "  rate: 2/s",
@@ -42,9 +81,6 @@ struct ExperimentDraft {
             "# The limit on downtime is the time that this routing needs. Use your own objective.",
             "expect: [rto < \(self.routing.downtimeLimit)s, lost = 0]",
         ]
-        for reason in survey.skipped.prefix(Self.skippedMax) {
-            self.lines.append("# Not used: " + TextEscaper.escapeForTerminal(reason, max: 400))
-        }
     }
 
     var text: String { self.lines.map { $0 + "\n" }.joined() }
@@ -133,8 +169,15 @@ struct ExperimentDraft {
                 self.ask("The template has routes only in these regions.", indent: 4)
                 self.lines.append("    regions: \(Self.formatList(regions))")
             }
-            if index == 0 { self.addHealthCheck() }
+            if index == 0, self.survey.input == nil { self.addHealthCheck() }
         }
+        guard !self.survey.emulated.isEmpty else { return }
+        self.lines.append("  aws:")
+        self.ask("Install this emulator for the template: pip install 'moto[server]'", indent: 4)
+        self.lines += [
+            "    command: \(TemplateOutline.emulatorCommand)",
+            "    provides: \(Self.formatList(self.survey.emulated.sorted()))",
+        ]
     }
 
     private mutating func addHealthCheck() {
@@ -152,7 +195,7 @@ struct ExperimentDraft {
         }
         if let path { return self.lines.append("    health: \(TextEscaper.quoteForYAML(path))") }
         self.ask(
-            "Give the path that your health check calls. Without one, it only connects.",
+            "Give the path that your health check calls. Without one, it calls GET /.",
             indent: 4
         )
         self.lines.append("    # health: /health")

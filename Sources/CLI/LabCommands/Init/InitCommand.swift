@@ -42,7 +42,7 @@ public enum InitCommand {
         for (title, names) in [
             ("regions", survey.regions), ("tables", tables),
             ("services", survey.services.map { "\($0.name) (from \($0.origin))" }),
-            ("routing", [draft.routing.summary]),
+            ("routing", [survey.input == nil ? draft.routing.summary : "none, without HTTP"]),
         ] {
             table.addRow([
                 .dim(title), .plain(names.isEmpty ? "none found" : names.joined(separator: ", ")),
@@ -58,11 +58,13 @@ public enum InitCommand {
         console.print(
             survey.services.isEmpty
                 ? "Next: atoll run \(word) --check\n"
-                : """
-                Next: atoll run \(word) --all-orders  # finds results that one copy never gives
-                Then: atoll run \(word)  # measures the loss of a region
+                : survey.input != nil
+                    ? "Next: atoll run \(word)\n"
+                    : """
+                    Next: atoll run \(word) --all-orders  # finds results that one copy never gives
+                    Then: atoll run \(word)  # measures the loss of a region
 
-                """
+                    """
         )
         return ExitCode.success
     }

@@ -35,6 +35,10 @@ struct ProjectSurvey {
     /// The guessed values of the templates' parameters that have no default.
     private(set) var parameters: [String: String] = [:]
     private(set) var routes: [TemplateOutline.Route] = []
+    /// The input of a template that has no routes.
+    private(set) var input: TemplateOutline.Input?
+    /// The AWS services that an emulator must provide for the template's resources.
+    private(set) var emulated: Set<String> = []
     /// The Route 53 records and health checks of all templates.
     private(set) var records: [Route53Record] = []
     /// The files that seem relevant but are not used, each with the reason.
@@ -46,11 +50,14 @@ struct ProjectSurvey {
     /// Whether the project is a CDK program that has written no `cdk.out` yet.
     private(set) var needsSynthesis = false
 
-    private var templatesWithoutRoutes: [String] = []
+    /// The folder of a Terraform configuration that has neither a plan nor a state yet.
+    private(set) var folderWithoutPlan: String?
+
+    private var templatesWithoutRoutes: [(path: String, entrances: TemplateOutline.Entrances)] = []
 
     private static let defaultRegions = ["us-east-1", "eu-west-1"]
     private static let limit = FileSizeLimit("a project file", mebibytes: 4)
-    private static let (depthMax, entriesMax) = (3, 5_000)
+    private static let (depthMax, entriesMax) = (4, 5_000)
     private static let ignoredFolders: Set = [
         "node_modules", "vendor", "venv", "target", "build", "dist", "events", "test", "tests",
         "__tests__", "__pycache__", "site-packages",
@@ -80,7 +87,15 @@ struct ProjectSurvey {
             $0.hasSuffix(".json")
                 && Self.readText(at: $0).firstRange(of: "\"planned_values\"".utf8) != nil
         }
-        for path in candidates where !path.hasSuffix(".py") && !(hasPlan && path.hasSuffix(".tf")) {
+        let hasState = candidates.contains { $0.hasSuffix(".tfstate") }
+        if !hasPlan, !hasState, let source = candidates.first(where: { $0.hasSuffix(".tf") }) {
+            self.folderWithoutPlan = String(source.reversed().drop { $0 != "/" }.reversed())
+        }
+        // A plan is newer than the state, and `sam package` leaves the code in S3.
+        let skippedKinds = [".py", ".tf"] + (hasPlan ? [".tfstate"] : [])
+        let isPackaged = { (path: String) in ("/" + path).contains("/packaged.") }
+        for path in candidates.filter({ !isPackaged($0) }) + candidates.filter(isPackaged)
+        where !skippedKinds.contains(where: path.hasSuffix) {
             guard parts[path] != nil || !included.contains(Files.resolvingSymlinks(path)) else {
                 continue
             }
@@ -106,8 +121,18 @@ struct ProjectSurvey {
         self.needsSynthesis =
             Files.exists("cdk.json") && !candidates.contains { Files.isDirectory($0) }
         if self.services.isEmpty { self.guessCommand(python: python.server) }
-        for path in self.templatesWithoutRoutes where self.services.isEmpty {
-            self.skip(path, because: "no HTTP route invokes one of its functions")
+        if self.services.isEmpty { self.adoptTemplateWithoutRoutes() }
+    }
+
+    private mutating func adoptTemplateWithoutRoutes() {
+        for (path, entrances) in self.templatesWithoutRoutes where self.services.isEmpty {
+            guard let input = entrances.inputs.first else {
+                self.skip(path, because: "nothing that Atoll runs invokes one of its functions")
+                continue
+            }
+            (self.input, self.emulated) = (input, entrances.emulated)
+            self.parameters = self.parameters(adding: path)
+            self.services = [Service(name: "app", source: .template(path), origin: path)]
         }
     }
 
@@ -133,7 +158,7 @@ struct ProjectSurvey {
             (folders, count) = ([], count + paths.count)
             for path in paths {
                 if !Files.isDirectory(path) {
-                    let kinds = [".json", ".yaml", ".yml", ".template", ".tf", ".py"]
+                    let kinds = [".json", ".yaml", ".yml", ".template", ".tf", ".tfstate", ".py"]
                     if kinds.contains(where: path.hasSuffix) { found.append(path) }
                 } else if path.hasSuffix("cdk.out") {
                     found.append(path)
@@ -218,20 +243,26 @@ struct ProjectSurvey {
         do {
             let pinned = StackRegions.findPinned(in: path).filter { !self.regions.contains($0) }
             var (routes, regions) = ([TemplateOutline.Route](), [String]())
+            var (emulated, inputs) = (Set<String>(), [TemplateOutline.Input]())
             for region in self.regions + pinned {
-                let found = try TemplateOutline.readRoutes(
+                let found = try TemplateOutline.read(
                     from: Files.absolutePath(path),
                     region: region,
                     parameters: parameters
                 )
-                if routes.isEmpty { routes = found }
-                if !found.isEmpty { regions.append(region) }
+                emulated.formUnion(found.emulated)
+                if region == self.regions[0] { inputs = found.inputs }
+                if routes.isEmpty { routes = found.routes }
+                if !found.routes.isEmpty { regions.append(region) }
             }
-            guard !routes.isEmpty else { return self.templatesWithoutRoutes.append(path) }
+            guard !routes.isEmpty else {
+                let entrances = TemplateOutline.Entrances(inputs: inputs, emulated: emulated)
+                return self.templatesWithoutRoutes.append((path, entrances))
+            }
             guard self.services.isEmpty else {
                 return self.skip(path, because: "add it as a service if its routes are needed")
             }
-            (self.routes, self.parameters) = (routes, parameters)
+            (self.routes, self.parameters, self.emulated) = (routes, parameters, emulated)
             self.regions += pinned.filter(regions.contains)
             var service = Service(name: "api", source: .template(path), origin: path)
             service.regions = regions == self.regions ? nil : regions
