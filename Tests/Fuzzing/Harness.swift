@@ -15,7 +15,7 @@ package struct Harness: Sendable {
     package static let all = Array(
         [
             Self.wire, Self.router, Self.requests, Self.doors, Self.services, Self.files,
-            Self.commands,
+            Self.commands, Self.applications,
         ].joined()
     )
 

@@ -26,8 +26,8 @@ import Testing
         for find in harness.finds { try? harness.run(find) }
     }
 
-    /// The router's parser frames every customer's call, so each test run fuzzes it briefly.
-    @Test(arguments: ["router-request", "router-response"], [1, 2] as [UInt64])
+    /// These parsers read every customer's call, so each test run fuzzes them briefly.
+    @Test(arguments: ["router-request", "router-response", "cookies"], [1, 2] as [UInt64])
     func mutatedSeeds(name: String, seed: UInt64) throws {
         let harness = try #require(Harness.all.first { $0.name == name })
         let seeds = harness.seeds

@@ -4,7 +4,7 @@ import Primitives
 ///
 /// The router stands for the service's real domain and its TLS endpoint, so the attributes `Domain`
 /// and `Secure` restrict nothing. Times are seconds since 1970.
-struct CookieJar {
+package struct CookieJar {
     private struct Cookie {
         var name, value, path: String
         var expiresAt = Double.infinity
@@ -16,16 +16,18 @@ struct CookieJar {
     /// In the order of their creation.
     private var cookies: [Cookie] = []
 
+    package init() {}
+
     var values: [String] { self.cookies.map(\.value) }
 
-    var byteCount: Int {
+    package var byteCount: Int {
         self.cookies.reduce(0) {
             $0 + $1.name.utf8.count + $1.value.utf8.count + $1.path.utf8.count
         }
     }
 
     /// Returns the value of the Cookie header for a request target (section 5.4).
-    func header(for target: String, now: Double) -> String? {
+    package func header(for target: String, now: Double) -> String? {
         let path = target.prefix { $0 != "?" }
         let sent = self.cookies.filter { cookie in
             cookie.expiresAt > now && path.hasPrefix(cookie.path)
@@ -36,7 +38,7 @@ struct CookieJar {
     }
 
     /// Applies a Set-Cookie header of the response to a request target (sections 5.2 and 5.3).
-    mutating func store(_ line: String, from target: String, now: Double) {
+    package mutating func store(_ line: String, from target: String, now: Double) {
         let parts = line.split(separator: ";", omittingEmptySubsequences: false).map(Self.splitPair)
         guard let value = parts[0].value, !parts[0].name.isEmpty,
             parts[0].name.utf8.count + value.utf8.count <= Self.bytesMax
