@@ -144,7 +144,9 @@ extension YAMLConfigReader {
         var variables: [String: String] = [:]
         for entry in entries.prefix(countMax) {
             let name = "\(Self.quoted(entry.key)) under \(key)"
-            if !VariableText.isName(entry.key), !(allowsAddresses && entry.key.contains(".")) {
+            // An address is Terraform's `a.b`, or a variable such as `ssm:/name`.
+            let isAddress = allowsAddresses && entry.key.contains { $0 == "." || $0 == ":" }
+            if !VariableText.isName(entry.key), !isAddress {
                 self.reportError(
                     line: entry.line,
                     "\(name) cannot be an environment variable; use letters, digits and _"

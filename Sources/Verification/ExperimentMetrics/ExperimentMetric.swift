@@ -239,7 +239,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
             "longest period in which a region failed most reads or most writes, and more than "
                 + "1 % of all requests failed; a program that stops sending ends it"
         case .missing: "confirmed journeys that a region does not have after convergence"
-        case .dropped: "calls that succeeded while one of their writes failed permanently"
+        case .dropped: "calls or messages that succeeded while a write failed permanently"
         case .discardedRecords: "stream records that triggers discarded without processing them"
         case .wrongAnswers:
             "journeys in which the service reported success, but not as a step expects"

@@ -20,6 +20,9 @@ public struct MessageSourceOutcome: Sendable {
     /// Whether the region never came back, so that the remaining messages are stranded.
     public var isLost = false
     public var lastError: String?
+    /// The periods of the invocations that finished all their messages, and of the others.
+    public var successfulInvocations: [HistoryInterval] = []
+    public var failedInvocations: [HistoryInterval] = []
 
     public init(service: String, function: String, source: String, region: String) {
         (self.service, self.function) = (service, function)

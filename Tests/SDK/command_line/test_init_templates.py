@@ -135,6 +135,16 @@ def test_the_draft_for_a_consumer_meets_its_fault_and_gets_duplicates(tmp_path, 
     assert first["deliveries"] >= first["processed"] + 2 and first["processed"] > 5
 
 
+def test_the_draft_for_a_consumer_that_hides_its_failed_writes_does_not_pass(tmp_path):
+    write(tmp_path / "template.yaml", consumer("SQS", EVENTS["SQS"], table("cart"), Timeout=30))
+    hiding = WORK.replace("    cart.put", "    try: cart.put") + "    except Exception: pass\n"
+    (tmp_path / "work.py").write_text(hiding)
+    atoll(tmp_path, "init")
+    report = json.loads(atoll(tmp_path, "run", "atoll.yaml", "--json").stdout)
+    assert report["verdict"] == "undecided" and report["messages"][0]["lastError"] is None
+    assert "reported success while its writes to cart failed" in report["reason"]
+
+
 @pytest.mark.release
 @pytest.mark.parametrize("kind", ["DynamoDB", "EventBridgeRule", "Schedule"])
 def test_the_draft_for_another_input_reaches_its_function(tmp_path, kind):

@@ -12,6 +12,7 @@ struct ExpectationParser {
     private var alarms: [String] = []
     private var services: [String] = []
     private var hasRouter = false
+    private var hasFunctions = false
     private var hasJourney = false
     private var hasRecheck = false
     /// The outside services that have the key `once`.
@@ -24,6 +25,7 @@ struct ExpectationParser {
         self.alarms = plan.alarms.map(\.definition.name)
         self.services = plan.services.map(\.name)
         self.hasRouter = plan.router != nil
+        self.hasFunctions = plan.services.contains { $0.functions != nil }
         self.hasJourney = plan.journey != nil
         self.checkedOutside = plan.outside.filter { $0.once != nil }.map(\.name)
         self.hasRecheck = plan.journey?.hasRecheck == true
@@ -44,8 +46,10 @@ struct ExpectationParser {
         guard subject.metric != .wrongAnswers || self.hasJourney else {
             throw ExperimentSyntaxError(message: "wrong answers needs a journey under customers")
         }
-        guard subject.metric != .dropped || self.hasRouter else {
-            throw ExperimentSyntaxError(message: "dropped needs the keys services and router")
+        guard subject.metric != .dropped || self.hasRouter || self.hasFunctions else {
+            throw ExperimentSyntaxError(
+                message: "dropped needs a router, or a template's functions"
+            )
         }
         if subject.metric == .converged,
             comparison.limit.dropFirst().suffix(2) == ["after", "heal"]

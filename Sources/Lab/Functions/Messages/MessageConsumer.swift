@@ -109,10 +109,23 @@ import Services
     /// Invokes the function with an event of `count` messages, and twice if a fault says so.
     ///
     /// The first success finishes the messages, so the result of the duplicate changes nothing.
-    /// `id` is the request ID that all attempts share, if they do.
-    func deliver(_ event: JSONValue, count: Int, id: String? = nil) async -> Result {
+    /// `id` is the request ID that all attempts share, if they do. `isComplete` tells from a
+    /// response whether all messages succeeded.
+    func deliver(
+        _ event: JSONValue,
+        count: Int,
+        id: String? = nil,
+        isComplete: ([UInt8]) -> Bool = { _ in true }
+    ) async -> Result {
         self.outcome.deliveries += count
+        let start = self.loop.now
         let result = await self.invoke(event, id: id ?? Invocation.makeID())
+        let period = HistoryInterval(start, self.loop.now)
+        if case .returned(let response) = result, isComplete(response) {
+            self.outcome.successfulInvocations.append(period)
+        } else {
+            self.outcome.failedInvocations.append(period)
+        }
         if case .returned = result,
             self.duplicator?.shouldDuplicateBatch(in: self.outcome.region, at: self.loop.now)
                 == true

@@ -168,13 +168,13 @@ import Primitives
         let dueAt = self.now + .seconds(UInt64(self.hiddenSeconds))
         var failed = ids
         let event: JSONValue = ["Records": .array(batch.map(self.makeRecord))]
-        let result = await self.invoker.deliver(event, count: batch.count)
-        guard !self.invoker.isStopped else { return }
-        if case .returned(let response) = result {
+        let result = await self.invoker.deliver(event, count: batch.count) { response in
             failed =
                 self.mapping.reportsFailures
                 ? MessageEvents.readFailures(in: response, among: ids) ?? ids : []
+            return failed.isEmpty
         }
+        guard !self.invoker.isStopped else { return }
         let succeeded = batch.filter { !failed.contains(Self.id(of: $0)) }
         await self.source.delete(succeeded)
         self.invoker.outcome.processed += succeeded.count

@@ -54,6 +54,9 @@ extension FunctionTemplateReader {
         members["Sid"] = nil
         for key in ["Resource", "NotResource"] {
             guard let value = members[key] else { continue }
+            guard !value.compactText.contains("#{") else {
+                throw self.makeError(at: node, "a plugin would replace #{…} in its ARN")
+            }
             let arns = (value.array ?? [value]).map { $0.string.map(Self.replacingAccount) ?? $0 }
             members[key] = .array(arns)
         }

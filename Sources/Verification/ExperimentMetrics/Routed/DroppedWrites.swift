@@ -1,17 +1,19 @@
 import Checkers
 import History
 
-/// The calls of one route that succeeded while a write to one table failed permanently.
+/// The calls of one route, or the messages of one source, that succeeded without their write.
 public struct DroppedWrites: Sendable {
     public let route: String
     public let table: String
-    fileprivate let tables: [UInt32]
+    let tables: [UInt32]
     /// The starts of the calls that may have lost their write, and of those that certainly did.
-    fileprivate let possible, certain: [HistoryTime]
+    let possible, certain: [HistoryTime]
+    /// Whether ``route`` names a function and its source of messages.
+    var isFromMessages = false
 }
 
 /// Finds the services' writes that failed, and that no retry or queue made up for.
-private struct AbandonedWriteFinder {
+struct AbandonedWriteFinder {
     private let run: RunMeasurements
     private let byStart: [HistoryTime: [HistoryOperation]]
     /// The writes of each item that took effect, or whose condition was evaluated.
@@ -47,6 +49,14 @@ private struct AbandonedWriteFinder {
     func isNeverWritten(_ request: ClientAttempt) -> Bool {
         self.failedItems(of: request).contains {
             self.decided[$0] == nil && self.versionTimes[$0] == nil
+        }
+    }
+
+    /// Returns the items of a failed request that neither it nor any later request wrote.
+    func itemsNotWrittenSince(_ request: ClientAttempt) -> [InternedKey] {
+        self.failedItems(of: request).filter { key in
+            self.decided[key]?.last?.invokedAt ?? 0 <= request.start
+                && self.versionTimes[key]?.max() ?? 0 < request.start
         }
     }
 
@@ -97,6 +107,7 @@ extension RunMeasurements {
             }
         }
         groups += self.neverSent(writes.filter { isQueued || !$0.routes.isEmpty }, besides: groups)
+        groups += self.droppedByConsumers()
         return groups.filter { !$0.possible.isEmpty }.sorted {
             ($0.certain.count, $0.possible.count) > ($1.certain.count, $1.possible.count)
         }
@@ -135,22 +146,23 @@ extension RunMeasurements {
         let isWritten = self.routedServiceAttempts.contains {
             !$0.isRead && self.isWork($0, selectedBy: subject)
         }
-        guard isWritten else {
+        guard isWritten || self.observation.messages.contains(where: { $0.processed > 0 }) else {
             return .unknown("no service behind a router wrote to \(subject.table ?? "a table")")
         }
         let groups = self.droppedWrites(on: subject.table)
         let low = UInt64(Set(groups.flatMap { $0.certain }).count)
         let high = UInt64(Set(groups.flatMap { $0.possible }).count)
         guard let main = groups.first, low < high else { return .known(high) }
-        return .between(
-            low,
-            high,
-            "calls to \(main.route) succeeded while writes to \(main.table) failed or were "
+        let reason =
+            main.isFromMessages
+            ? "\(main.route) reported success while its writes to \(main.table) failed, so nothing "
+                + "retried them; let the function fail, unless it keeps such work elsewhere"
+            : "calls to \(main.route) succeeded while writes to \(main.table) failed or were "
                 + "never sent; to find out, make these calls in a journey with a recheck"
-        )
+        return .between(low, high, reason)
     }
 
-    private static func isFailure(_ request: ClientAttempt) -> Bool {
+    static func isFailure(_ request: ClientAttempt) -> Bool {
         request.outcome != .served && request.outcome != .invalid
     }
 
