@@ -87,6 +87,9 @@ def generate_consumer(place, choose):
     sizes = dict(choose.sample(sorted(sizes.items()), choose.randint(0, 2)))
     template = consumer(kind, event, cart, **sizes)
     template["Parameters"] = {size["Ref"]: {"Type": "Number"} for size in sizes.values()}
+    if choose.random() < 0.4:
+        template["Conditions"] = {"IsHome": {"Fn::Equals": [REGION, REGIONS[0]]}}
+        template["Resources"]["Work"]["Condition"] = "IsHome"
     folder = place / choose.choice([".", "infra", "services/cart/infra"])
     write(folder / "template.yaml", template)
     (folder / "work.py").write_text(WORK)

@@ -166,7 +166,8 @@ struct ExperimentDraft {
             }
             if let folder = service.directory { self.lines.append("    directory: \(folder)") }
             if let regions = service.regions {
-                self.ask("The template has routes only in these regions.", indent: 4)
+                let parts = self.survey.input == nil ? "routes" : "consumers"
+                self.ask("The template has \(parts) only in these regions.", indent: 4)
                 self.lines.append("    regions: \(Self.formatList(regions))")
             }
             if index == 0, self.survey.input == nil { self.addHealthCheck() }

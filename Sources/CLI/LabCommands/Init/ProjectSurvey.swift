@@ -22,7 +22,7 @@ struct ProjectSurvey {
         var isStated = true
         /// The folder in which the command runs; nil for the project's own.
         var directory: String?
-        /// The regions in which a template has routes; nil for all.
+        /// The regions in which a template has routes, or else other inputs; nil for all.
         var regions: [String]?
     }
 
@@ -53,7 +53,7 @@ struct ProjectSurvey {
     /// The folder of a Terraform configuration that has neither a plan nor a state yet.
     private(set) var folderWithoutPlan: String?
 
-    private var templatesWithoutRoutes: [(path: String, entrances: TemplateOutline.Entrances)] = []
+    private var templatesWithoutRoutes: [(Service, TemplateOutline.Entrances)] = []
 
     private static let defaultRegions = ["us-east-1", "eu-west-1"]
     private static let limit = FileSizeLimit("a project file", mebibytes: 4)
@@ -125,14 +125,15 @@ struct ProjectSurvey {
     }
 
     private mutating func adoptTemplateWithoutRoutes() {
-        for (path, entrances) in self.templatesWithoutRoutes where self.services.isEmpty {
+        for (service, entrances) in self.templatesWithoutRoutes where self.services.isEmpty {
+            let path = service.origin
             guard let input = entrances.inputs.first else {
                 self.skip(path, because: "nothing that Atoll runs invokes one of its functions")
                 continue
             }
             (self.input, self.emulated) = (input, entrances.emulated)
             self.parameters = self.parameters(adding: path)
-            self.services = [Service(name: "app", source: .template(path), origin: path)]
+            self.services = [service]
         }
     }
 
@@ -244,6 +245,7 @@ struct ProjectSurvey {
             let pinned = StackRegions.findPinned(in: path).filter { !self.regions.contains($0) }
             var (routes, regions) = ([TemplateOutline.Route](), [String]())
             var (emulated, inputs) = (Set<String>(), [TemplateOutline.Input]())
+            var fedRegions: [String] = []
             for region in self.regions + pinned {
                 let found = try TemplateOutline.read(
                     from: Files.absolutePath(path),
@@ -252,12 +254,15 @@ struct ProjectSurvey {
                 )
                 emulated.formUnion(found.emulated)
                 if region == self.regions[0] { inputs = found.inputs }
+                if !found.inputs.isEmpty, !pinned.contains(region) { fedRegions.append(region) }
                 if routes.isEmpty { routes = found.routes }
                 if !found.routes.isEmpty { regions.append(region) }
             }
             guard !routes.isEmpty else {
                 let entrances = TemplateOutline.Entrances(inputs: inputs, emulated: emulated)
-                return self.templatesWithoutRoutes.append((path, entrances))
+                var service = Service(name: "app", source: .template(path), origin: path)
+                service.regions = fedRegions == self.regions ? nil : fedRegions
+                return self.templatesWithoutRoutes.append((service, entrances))
             }
             guard self.services.isEmpty else {
                 return self.skip(path, because: "add it as a service if its routes are needed")
