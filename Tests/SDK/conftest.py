@@ -273,6 +273,17 @@ class Cluster:
         assert len(directories) == 1, directories
         return directories[0].parent
 
+    def show_state(self, place, state):
+        """Makes commands read another state file, because the supervisor restores its own."""
+        view = place / state["name"]
+        view.mkdir(parents=True)
+        state = state | {"directory": str(view), "owner": None}
+        (view / "cluster.json").write_text(json.dumps(state))
+        for path in self.cluster_directory.iterdir():
+            if path.name != "cluster.json":
+                (view / path.name).symlink_to(path)
+        self.environment["ATOLL_DIR"] = str(place)
+
     def data(self, node):
         return self.cluster_directory / "nodes" / node / "data"
 

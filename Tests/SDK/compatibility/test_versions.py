@@ -155,7 +155,7 @@ def test_a_binary_that_cannot_read_a_feature_in_use_is_rejected(cluster_factory,
     assert "is in format 14, and it reads" in refusal(cluster, older)
 
 
-def test_a_cluster_of_an_earlier_release_is_refused(cluster_factory, twin):
+def test_a_cluster_of_an_earlier_release_is_refused(cluster_factory, twin, tmp_path):
     cluster = cluster_factory(text=regions_text(US, nodes=1))
     status = cluster.json("status")
     del status["regions"][0]["nodes"][0]["report"]["retainedBytes"]
@@ -170,15 +170,12 @@ def test_a_cluster_of_an_earlier_release_is_refused(cluster_factory, twin):
             self.end_headers()
             self.wfile.write(body)
 
-    file = cluster.cluster_directory / "cluster.json"
-    state = file.read_text()
     with http.server.HTTPServer(("127.0.0.1", 0), EarlierSupervisor) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        file.write_text(json.dumps(json.loads(state) | {"controlPort": server.server_port}))
+        cluster.show_state(tmp_path / "view", cluster.state | {"controlPort": server.server_port})
         try:
             done = cluster.atoll("cluster", "upgrade", "--binary", twin, check=False)
         finally:
-            file.write_text(state)
             server.shutdown()
     assert done.returncode == 1 and "too old for a rolling upgrade" in done.stderr, done
     assert "atoll down" in done.stderr and "atoll up" in done.stderr

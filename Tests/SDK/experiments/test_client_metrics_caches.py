@@ -59,15 +59,7 @@ def reads(cluster, tmp_path):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         state = cluster.state
         next(cache for cache in state["dax"] if cache["region"] == EU)["port"] = server.server_port
-        # The supervisor restores its own state file, so commands get a folder with another one.
-        view = tmp_path / state["name"]
-        view.mkdir()
-        state |= {"directory": str(view), "owner": None}
-        (view / "cluster.json").write_text(json.dumps(state))
-        for path in cluster.cluster_directory.iterdir():
-            if path.name != "cluster.json":
-                (view / path.name).symlink_to(path)
-        cluster.environment["ATOLL_DIR"] = str(tmp_path)
+        cluster.show_state(tmp_path, state)
         yield server.reads
         server.shutdown()
 
