@@ -320,6 +320,14 @@ extension CauseExample {
         #expect(cause.includesAudit == cause.sentence.contains("the audit's output"))
     }
 
+    @Test func aServiceInOneRegionIsAdvisedToGetAnother() throws {
+        let example = try #require(CauseExample.all.first { $0.kind == "no-healthy-region" })
+        var report = try example.makeReport()
+        #expect(FailureCause.explain(report)?.remedy?.contains("health check") == true)
+        report.services.removeLast()
+        #expect(FailureCause.explain(report)?.remedy == "Run the service in a second region.")
+    }
+
     @Test(arguments: CauseExample.all) func needsItsEvidence(_ example: CauseExample) throws {
         let cause = try #require(FailureCause.explain(example.makeReport(isObserved: false)))
         #expect(cause.kind.rawValue != example.kind)

@@ -80,7 +80,9 @@ public struct FunctionService: Sendable {
     }
 
     /// Whether any function serves HTTP requests.
-    public var hasRoutes: Bool { self.stacks.values.contains { !$0.routes.isEmpty } }
+    public var hasRoutes: Bool {
+        self.stacks.values.contains { $0.routes.contains { $0.function != nil } }
+    }
 
     private static func resolve(_ path: String, in folder: String) -> String {
         Files.resolvingSymlinks(path.hasPrefix("/") ? path : folder + "/" + path)

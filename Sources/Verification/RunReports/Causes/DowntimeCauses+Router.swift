@@ -19,11 +19,13 @@ extension DowntimeCauses {
             parts.flatMap { self.run.unhealthyParts(of: $0, in: region) }
         }.map(\.length).reduce(0, +)
         guard !regions.isEmpty, self.isSubstantial(time) else { return nil }
-        return FailureCause(
+        var cause = FailureCause(
             kind: .noHealthyRegion,
             sentence: "health checks failed in \(regions.joined(separator: " and ")), which left "
                 + "no healthy region for \(CauseText.duration(time))"
         )
+        if regions.count == 1 { cause.remedy = "Run the service in a second region." }
+        return cause
     }
 
     /// Explains the calls to the region that failed for the longest time.
