@@ -53,6 +53,7 @@ import Topology
     }
 
     var hasRetries: Bool { self.waiting.contains { $0.attempts > 0 } }
+    var nextRetryAt: Nanoseconds? { self.waiting.map(\.dueAt).filter { $0 > self.now }.min() }
     private var now: Nanoseconds { self.invoker.loop.now }
 
     func start() {

@@ -13,6 +13,8 @@ import Services
     var queue: EmulatedQueue? { get }
     /// Whether failed messages wait for another attempt.
     var hasRetries: Bool { get }
+    /// The time of the first such attempt that is not due yet.
+    var nextRetryAt: Nanoseconds? { get }
 
     func start()
     /// Whether messages remain other than those that wait for a retry; `depth` is the queue's.

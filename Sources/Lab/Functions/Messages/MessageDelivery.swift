@@ -124,6 +124,9 @@ import UserText
 
     public var hasRetries: Bool { self.survivors.contains { $0.hasRetries } }
 
+    /// The first time at which AWS would retry a failed message, if that is still to come.
+    public var nextRetryAt: Nanoseconds? { self.survivors.compactMap { $0.nextRetryAt }.min() }
+
     /// Whether an early retry could meet a lock that would have expired before AWS's retry.
     ///
     /// Powertools, for example, keeps a message in progress until its invocation's timeout.
@@ -134,7 +137,7 @@ import UserText
     /// Retries the failed messages at once, instead of after minutes.
     public func retryNow() async {
         for consumer in self.survivors where consumer.hasRetries {
-            self.hasShortenedRetries = true
+            if consumer.nextRetryAt != nil { self.hasShortenedRetries = true }
             await consumer.retryNow()
         }
     }

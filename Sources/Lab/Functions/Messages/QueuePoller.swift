@@ -48,6 +48,9 @@ import Primitives
 
     var queue: EmulatedQueue? { self.source }
     var hasRetries: Bool { !self.retries.isEmpty }
+    var nextRetryAt: Nanoseconds? {
+        self.retries.values.compactMap(\.dueAt).filter { $0 > self.now }.min()
+    }
     private var now: Nanoseconds { self.invoker.loop.now }
 
     /// The visibility timeout, which Lambda lengthens if a batch may need longer.
