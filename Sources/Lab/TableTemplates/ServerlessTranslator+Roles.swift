@@ -11,9 +11,9 @@ extension ServerlessTranslator {
             ? ["iamRoleStatements", "iamRoleStatementsInherit"] : []
     }
 
-    /// Returns the ARN of a function's role, or nil if the file gives it no permissions.
+    /// Returns the ARN of a function's role.
     mutating func translateRole(of function: YAMLNode, id: String) throws(EvaluationError)
-        -> YAMLNode?
+        -> YAMLNode
     {
         let iam = try self.requireMapping(self.provider["iam"], "iam")
         self.omitKeys(of: iam, except: ["role"], as: "provider.iam.")
@@ -35,7 +35,7 @@ extension ServerlessTranslator {
                 ?? existing
         }
         let managed = settings?["managedPolicies"] ?? self.provider["iamManagedPolicies"]
-        guard let place = shared ?? managed else { return nil }
+        let place = shared ?? managed ?? function
         let lists = shared.map { [$0] } ?? []
         return self.addRole(Self.sharedRoleID, statements: lists, managed: managed, at: place)
     }

@@ -69,6 +69,7 @@ def function(code=STORE, event=ROUTE, **variables):
         Handler="index.handler",
         InlineCode=code,
         Timeout=30,
+        Policies="AmazonDynamoDBFullAccess",
         Environment={"Variables": variables},
         Events={"Event": event},
     )

@@ -119,6 +119,7 @@ def test_a_write_that_is_not_awaited_does_not_pass(tmp_path, awaits, expected):
                 "Handler": "app.main",
                 "Runtime": "python3.12",
                 "CodeUri": ".",
+                "Policies": "AmazonDynamoDBFullAccess",
                 "Events": {"E": {"Type": "Api", "Properties": {"Path": "/{n}", "Method": method}}},
             },
         }

@@ -61,6 +61,11 @@ functions:
         Action: dynamodb:Scan
         Resource: arn:aws:dynamodb:${aws:region}:${aws:accountId}:table/cart
 """
+BARE = """
+service: bare
+provider: {name: aws, runtime: python3.12, timeout: 30}
+functions: {bare: {handler: index.handler, events: [httpApi: GET /bare]}}
+"""
 
 
 def statement(actions, resources, effect="Allow", **more):
@@ -139,7 +144,8 @@ def api(tmp_path_factory):
     write(place / "app.json", {"Resources": resources})
     (place / "index.py").write_text(TRY_ALL)
     (place / "serverless.yml").write_text(SERVERLESS)
-    files = {"api": "app.json", "framework": "serverless.yml"}
+    (place / "bare.yml").write_text(BARE)
+    files = {"api": "app.json", "framework": "serverless.yml", "bare": "bare.yml"}
     services = {name: {"template": path, "regions": [US]} for name, path in files.items()}
     plan = {"tables": None, "services": services, "ignore": ["Ignored.Role"]}
     with holding(place, plan | {"after-start": ADDRESSES}) as process:
@@ -154,6 +160,10 @@ def test_each_spelling_of_a_policy_allows_what_it_does_on_aws(api):
 def test_the_framework_has_a_shared_role_and_own_ones(api):
     assert api.value("/shared", service="framework") == {US: ["GetItem"], EU: ["GetItem"]}
     assert api.value("/own", service="framework") == {US: ["Scan"], EU: []}
+
+
+def test_a_template_without_any_policy_allows_nothing(api):
+    assert api.value("/bare", service="bare") == {US: [], EU: []}
 
 
 def test_the_report_names_denials_and_unknown_roles(api):

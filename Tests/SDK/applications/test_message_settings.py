@@ -36,6 +36,7 @@ def handler(event, context):
         raise ValueError()
     return name
 """
+INVOKING = {"LambdaInvokePolicy": {"FunctionName": "*"}}
 ATTRIBUTES = {"DelaySeconds": 4, "MaximumMessageSize": 2048, "MessageRetentionPeriod": 600}
 ATTRIBUTES |= {"ReceiveMessageWaitTimeSeconds": 2, "VisibilityTimeout": 3}
 
@@ -85,7 +86,7 @@ def define_resources():
         "Reserved": consumer("Crowded", 300, {"BatchSize": 1}, ReservedConcurrentExecutions=1),
         "Turns": queue(FifoQueue=True, ContentBasedDeduplication=True, VisibilityTimeout=5),
         "Postpone": consumer("Turns", 5),
-        "Front": function("HttpApi", event={"Path": "/", "Method": "post"}),
+        "Front": function("HttpApi", event={"Path": "/", "Method": "post"}, Policies=[INVOKING]),
         "Alerts": resource("SNS::Topic"),
         "Silent": resource("SNS::Topic"),
         "Bus": resource("Events::EventBus", Name="shop"),

@@ -175,7 +175,7 @@ def slow_shop(place, regions, worker="store_on_retry"):
 
 def consumer(handler, events):
     code = {"Runtime": "python3.12", "Handler": f"consumers.{handler}", "CodeUri": str(CODE)}
-    properties = code | {"Timeout": 60, "Events": events}
+    properties = code | {"Timeout": 60, "Events": events, "Policies": "AmazonDynamoDBFullAccess"}
     return {"Type": "AWS::Serverless::Function", "Properties": properties}
 
 

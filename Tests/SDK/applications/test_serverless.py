@@ -38,6 +38,7 @@ provider:
   region: us-east-1
   timeout: 30
   vpc: {subnetIds: [one]}
+  iamRoleStatements: [{Effect: Allow, Action: "dynamodb:*", Resource: "*"}]
   environment:
     TABLE: ${self:custom.cart}
     LOCAL: ${self:custom.local}
@@ -219,7 +220,7 @@ def test_queues_topics_buses_and_schedules_reach_their_function(tmp_path):
     ("old", "new", "message"),
     [
         ("timeout: 30", "timeout: soon", "serverless.yml:9:12: Timeout is 'soon'"),
-        ('"* /http/{id}"', "/http", "serverless.yml:27:20: an httpApi event needs a method"),
+        ('"* /http/{id}"', "/http", "serverless.yml:28:20: an httpApi event needs a method"),
         ("LEVEL: low", "MORE: ${opt:more}", "${opt:more} has no value"),
         ("more.yml", "less.yml", "${file(less.yml)} has no value"),
         ("s3: uploads", "s3:\n          bucket: uploads", "an event has one key; indent"),

@@ -32,11 +32,13 @@ Resources:
     Type: AWS::Serverless::Function
     Properties:
       Handler: items.put
+      Policies: [DynamoDBWritePolicy: {TableName: !Ref Items}]
       Events: {Call: {Type: Api, Properties: {Path: /stock, Method: post}}}
   Get:
     Type: AWS::Serverless::Function
     Properties:
       Handler: items.get
+      Policies: [DynamoDBReadPolicy: {TableName: !Ref Items}]
       CodeUri: items.py
       Events: {Call: {Type: Api, Properties: {Path: "/stock/{sku}", Method: get}}}
 """

@@ -98,6 +98,7 @@ def generate_consumer(place, choose):
 def consumer(kind, event, cart, **settings):
     events = {"Event": {"Type": kind, "Properties": event}}
     code = {"Runtime": "python3.12", "Handler": "work.handler", "Events": events}
+    code["Policies"] = [{"DynamoDBWritePolicy": {"TableName": {"Ref": "Cart"}}}]
     resources = {
         "Cart": cart,
         "Work": resource("Serverless::Function", **code, **settings),
@@ -161,6 +162,27 @@ def test_the_draft_for_another_input_reaches_its_function(tmp_path, kind):
     done = atoll(tmp_path, "run", "atoll.yaml")
     # Each region's stream has every change.
     assert "delivered twice" in done.stdout if kind == "DynamoDB" else done.returncode == 0
+
+
+def test_a_consumer_that_postpones_its_messages_gets_the_time_that_it_would_on_aws(tmp_path):
+    template = consumer("SQS", EVENTS["SQS"], table("cart"), Timeout=10)
+    redrive = {"deadLetterTargetArn": arn("Dead"), "maxReceiveCount": 2}
+    template["Resources"] |= {
+        "Jobs": resource("SQS::Queue", VisibilityTimeout=40, RedrivePolicy=redrive),
+        "Dead": resource("SQS::Queue"),
+    }
+    write(tmp_path / "template.yaml", template)
+    (tmp_path / "work.py").write_text(
+        "import time\n"
+        "def handler(event, context):\n"
+        "    for record in event['Records']:\n"
+        "        assert time.time() - int(record['attributes']['SentTimestamp']) / 1000 > 30\n"
+    )
+    atoll(tmp_path, "init")
+    report = json.loads(atoll(tmp_path, "run", "atoll.yaml", "--json").stdout)
+    first = report["messages"][0]
+    assert first["processed"] > 5 and first["deadLetters"] == 0
+    assert "without AWS's delay" not in json.dumps(report["assumptions"])
 
 
 def test_a_cdk_program_is_no_server(tmp_path):

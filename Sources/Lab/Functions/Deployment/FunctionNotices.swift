@@ -21,12 +21,7 @@ enum FunctionNotices {
                 "Atoll does not run these parts of \(service.name): "
                     + "\(FunctionService.list(omissions))."
             ]
-        if stacks.contains(where: \.lacksPermissions) {
-            notes.append(
-                "The template of \(service.name) gives its functions no permissions. Atoll allowed "
-                    + "all their requests, which AWS would not."
-            )
-        } else if stacks.contains(where: { !$0.resources.isEmpty }) {
+        if stacks.contains(where: { !$0.resources.isEmpty }) {
             notes.append(
                 "Atoll judged the roles of \(service.name) only for tables and invocations, and "
                     + "not for emulated services."

@@ -25,8 +25,6 @@ struct FunctionStack: Sendable {
     /// The parts that do not run and have no effect unless the run needs them, as noun phrases.
     var omissions: [String] = []
     var unappliedSettings: [UnappliedSetting] = []
-    /// Whether the template gives its functions no permissions at all, so that none are judged.
-    var lacksPermissions = false
 
     /// The names under `provides` of the services that hold the template's messages.
     var neededEmulators: Set<String> {

@@ -80,11 +80,6 @@ extension FunctionTemplateReader {
         }
         self.permissions.connectors = self.resources.filter { $0.type == Self.connectorType }
         for connector in self.permissions.connectors { connector.isUsed = false }
-        self.stack.lacksPermissions =
-            self.permissions.connectors.isEmpty
-            && self.functions.values.allSatisfy {
-                $0["Role"] ?? $0["Policies"] ?? $0.value["Connectors"] == nil
-            }
     }
 
     /// Returns nil if the function's permissions are not known, in which case the audit says why.
@@ -104,7 +99,7 @@ extension FunctionTemplateReader {
                 function["Role"]?.reject(because: "the templates do not define this role")
                 return nil
             }
-        } else if function.isSAM, !self.stack.lacksPermissions {
+        } else if function.isSAM {
             let added = function.id + "Role"
             name = self.templates[function.index].findAttribute(added) ?? added
             grants += self.readPolicies(ofSAM: function["Policies"])

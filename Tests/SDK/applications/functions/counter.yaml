@@ -20,6 +20,7 @@ Resources:
     Type: AWS::Serverless::Function
     Properties:
       Handler: counter.order
+      Policies: AmazonDynamoDBFullAccess
       Events:
         Put: {Type: Api, Properties: {Path: "/orders/{id}", Method: post}}
         Health: {Type: Api, Properties: {Path: /health, Method: get}}
@@ -28,6 +29,7 @@ Resources:
     Condition: Consumes
     Properties:
       Handler: counter.count
+      Policies: AmazonDynamoDBFullAccess
       Timeout: 30
       Events:
         Changes:

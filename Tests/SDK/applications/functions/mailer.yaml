@@ -18,12 +18,14 @@ Resources:
     Type: AWS::Serverless::Function
     Properties:
       Handler: mailer.serve
+      Policies: AmazonDynamoDBFullAccess
       Events:
         Orders: {Type: Api, Properties: {Path: "/orders/{key+}", Method: any}}
   Mail:
     Type: AWS::Serverless::Function
     Properties:
       Handler: mailer.mail
+      Policies: AmazonDynamoDBFullAccess
       Events:
         Changes:
           Type: DynamoDB

@@ -56,6 +56,7 @@ Resources:
     Properties:
       Runtime: nodejs20.x
       Handler: probe.handler
+      Policies: AmazonDynamoDBReadOnlyAccess
       Layers: [!Ref Shared]
       Events:
         Rest: {Type: Api, Properties: {Path: /node, Method: any}}
