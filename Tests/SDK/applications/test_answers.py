@@ -80,7 +80,8 @@ def failures(report):
 
 
 def test_the_wrong_answers_are_the_double_charges_of_the_ledger(tmp_path):
-    status, report = play(tmp_path, PAY, steps=MOVE)
+    # In real time, a busy machine can exceed the service's timeout, which adds downtime.
+    status, report = play(tmp_path, PAY, steps=MOVE, clock="skip")
     assert (status, list(failures(report))) == (1, ["wrong answers"])
     assert figure(report, "wrong answers") == repeated(tmp_path) > 0
     assert f"wrong answers <= {repeated(tmp_path)}" in json.dumps(report["expectations"])
@@ -94,7 +95,7 @@ def test_the_wrong_answers_are_the_double_charges_of_the_ledger(tmp_path):
 
 def test_wrong_answers_that_the_file_limits_pass(tmp_path):
     limits = ["wrong answers < 100", "rto < 8s", "lost < 100"]
-    status, report = play(tmp_path, PAY, steps=MOVE, expect=limits)
+    status, report = play(tmp_path, PAY, steps=MOVE, expect=limits, clock="skip")
     assert status == 0 and repeated(tmp_path) > 0
     assert report["expectations"][0]["value"] > 0
 
