@@ -18,7 +18,7 @@ enum Optimization {
     init(module: String, folder: String) {
         switch module {
         case "AWSProtocols", "Audit", "DNSFailover", "ExperimentMetrics", "ImportSources",
-            "LoadEngine", "ServiceRouting":
+            "LoadEngine", "Overload", "ServiceRouting":
             self = .compact
         case "CommandKit", "DataCommands", "DemoScripts", "Emulators", "ObjectStore", "Supervisor",
             "Telemetry", "Timeline", "UserText":
@@ -302,20 +302,21 @@ let verification = folder(
         tests("ClockControlTests", ["ClockControl", "Primitives"]),
         module("History"),
         module("Checkers", ["History"]),
-        module("ExperimentMetrics", ["Checkers", "History"]),
+        module("Overload", ["Primitives"]),
+        module("ExperimentMetrics", ["Checkers", "History", "Overload"]),
         module(
             "Simulation",
             [
                 "Catalog", "Checkers", "DNSFailover", "DataModel", "Dax", "DynamoAPI",
-                "GlobalReplication", "History", "JSON", "Journaling", "NodeCore", "PITRArchive",
-                "PartitionStore", "Placement", "Primitives", "Raft", "RaftGroups", "RequestFaults",
-                "Salvage",
+                "GlobalReplication", "History", "JSON", "Journaling", "NodeCore", "Overload",
+                "PITRArchive", "PartitionStore", "Placement", "Primitives", "Raft", "RaftGroups",
+                "RequestFaults", "Salvage",
             ]
         ),
         module("ExploreAnalysis", ["ExperimentMetrics", "JSON", "Primitives", "RequestFaults"]),
         module(
             "RunReports",
-            ["DNSFailover", "ExperimentMetrics", "History", "JSON", "Primitives"]
+            ["DNSFailover", "ExperimentMetrics", "History", "JSON", "Overload", "Primitives"]
         ),
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
         tests(
@@ -329,6 +330,7 @@ let verification = folder(
         tests("HistoryTests", ["History", "Primitives"]),
         tests("OneCopyTests", ["JSON", "Primitives", "RunReports"]),
         tests("OutageAnalysisTests", ["ExperimentMetrics", "History", "Primitives"]),
+        tests("OverloadTests", ["Overload", "Primitives"]),
         tests("RunReportsTests", ["ExperimentMetrics", "JSON", "Primitives", "RunReports"]),
         tests("RunSetAnalysisTests", ["JSON", "Primitives", "RunReports"]),
         tests("SimulationTests", ["History", "JSON", "Primitives", "Simulation"]),
@@ -408,8 +410,9 @@ let controlPlane = folder(
         module(
             "ClusterReports",
             [
-                "CommandKit", "ControlAPI", "DNSFailover", "Dashboard", "JSON", "Primitives",
-                "RunReports", "UserText",
+                "CommandKit", "ControlAPI", "DNSFailover", "Dashboard", "EventLoop",
+                "ExperimentMetrics",
+                "History", "JSON", "OperatingSystem", "Primitives", "RunReports", "UserText",
             ]
         ),
         module(
@@ -435,7 +438,7 @@ let controlPlane = folder(
             "LoadEngine",
             [
                 "CommandKit", "ControlAPI", "EventLoop", "ExperimentMetrics", "HTTP", "JSON",
-                "Primitives",
+                "Overload", "Primitives",
             ]
         ),
         tests("ClusterFilesTests", ["ClusterFiles", "CommandKit", "Topology"]),
@@ -544,9 +547,10 @@ let processes = folder(
             [
                 "AWSServiceHosts", "ClusterFiles", "ClusterProcesses", "ClusterReports",
                 "CommandKit", "ControlAPI", "ControlServer", "DNSFailover", "Dashboard",
-                "DemoCatalog", "EventLoop", "ExperimentMetrics", "FaultModel", "Faults", "HTTP",
-                "History", "JSON", "LoadEngine", "OperatingSystem", "Placement", "Primitives",
-                "RunReports", "Telemetry", "Timeline", "Topology", "Tracing", "UserText",
+                "DemoCatalog", "EventLoop", "ExperimentMetrics", "FaultModel", "Faults", "Gateway",
+                "HTTP", "History", "JSON", "LoadEngine", "OperatingSystem", "Overload", "Placement",
+                "Primitives", "RunReports", "Telemetry", "Timeline", "Topology", "Tracing",
+                "UserText",
             ]
         ),
         module(
@@ -637,9 +641,10 @@ let lab = folder(
                 "AWSProtocols", "AWSServices", "Checkers", "ClusterFiles", "ClusterReports",
                 "CommandKit", "ControlAPI", "DNSFailover", "Dashboard", "DynamoAPI", "EventLoop",
                 "ExperimentMetrics", "FaultModel", "Functions", "HTTP", "History", "JSON",
-                "Journeys", "LabKit", "LoadEngine", "OperatingSystem", "Primitives", "Redaction",
-                "RequestFaults", "RunReports", "ServiceRouting", "Services", "Simulation",
-                "SkippingClock", "TableTemplates", "Throttling", "Topology", "UserText", "YAML",
+                "Journeys", "LabKit", "LoadEngine", "OperatingSystem", "Overload", "Primitives",
+                "Redaction", "RequestFaults", "RunReports", "ServiceRouting", "Services",
+                "Simulation", "SkippingClock", "TableTemplates", "Throttling", "Topology",
+                "UserText", "YAML",
             ],
             files: "Reports/Data"
         ),
@@ -683,23 +688,23 @@ let lab = folder(
         module(
             "Journeys",
             [
-                "CommandKit", "EventLoop", "ExperimentMetrics", "HTTP", "JSON", "Primitives",
-                "Redaction", "RunReports", "ServiceRouting", "Topology", "YAML",
+                "CommandKit", "EventLoop", "ExperimentMetrics", "HTTP", "JSON", "Overload",
+                "Primitives", "Redaction", "RunReports", "ServiceRouting", "Topology", "YAML",
             ]
         ),
         module(
             "ServiceRouting",
             [
                 "CommandKit", "ControlAPI", "DNSFailover", "EventLoop", "ExperimentMetrics", "HTTP",
-                "OperatingSystem", "Primitives", "SkippingClock", "Topology", "YAML",
+                "OperatingSystem", "Overload", "Primitives", "SkippingClock", "Topology", "YAML",
             ]
         ),
         module(
             "Services",
             [
                 "CommandKit", "ControlAPI", "EventLoop", "ExperimentMetrics", "HTTP", "LabKit",
-                "OperatingSystem", "Primitives", "Redaction", "RunReports", "ServiceRouting",
-                "Topology", "UserText", "YAML",
+                "OperatingSystem", "Overload", "Primitives", "Redaction", "RunReports",
+                "ServiceRouting", "Topology", "UserText", "YAML",
             ]
         ),
         module(
@@ -707,7 +712,8 @@ let lab = folder(
             [
                 "Checkers", "ClusterFiles", "CommandKit", "ControlAPI", "Dashboard", "EventLoop",
                 "ExperimentMetrics", "Experiments", "History", "JSON", "LabKit", "OperatingSystem",
-                "Primitives", "Redaction", "RunReports", "Simulation", "Topology", "UserText",
+                "Overload", "Primitives", "Redaction", "RunReports", "Simulation", "Topology",
+                "UserText",
             ]
         ),
         tests(
@@ -751,7 +757,8 @@ let cli = folder(
                 "AWSProtocols", "Audit", "Authorization", "Catalog", "Ciphers", "ClusterFiles",
                 "ClusterReports", "CommandKit", "Compression", "ControlAPI", "DNSFailover",
                 "Dashboard", "DataModel", "DynamoAPI", "EventLoop", "ExperimentMetrics",
-                "FaultModel", "GlobalReplication", "HTTP", "History", "IAMPolicy", "JSON",
+                "Experiments", "FaultModel", "GlobalReplication", "HTTP", "History", "IAMPolicy",
+                "JSON",
                 "Journaling", "LabKit", "OperatingSystem", "PartitionStore", "Placement",
                 "Primitives", "Raft", "RocksStore", "RunReports", "Salvage", "Throttling",
                 "Topology", "UserText", "YAML",

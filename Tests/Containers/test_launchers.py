@@ -22,8 +22,9 @@ def compose(tmp_path):
 
 
 def manual_block(language):
-    page = (ROOT / "docs" / "how-to" / "containers.md").read_text()
-    (block,) = re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)
+    page = (ROOT / "docs" / "how-to" / "install.md").read_text()
+    section = page.split("\n### Three regions and an application\n")[1]
+    (block,) = re.findall(rf"```{language}\n(.*?)```", section, re.DOTALL)
     return block
 
 

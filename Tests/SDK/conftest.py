@@ -257,7 +257,8 @@ class Cluster:
         return report
 
     def heal(self, fault=None):
-        return self.json("heal", fault["id"] if fault else "--all")
+        """Heals, and does not wait for the outage's result."""
+        return self.json("heal", fault["id"] if fault else "--all", "--wait", "0s")
 
     def converged(self, table, wait="60s"):
         """Waits until all regions hold the same; the report."""

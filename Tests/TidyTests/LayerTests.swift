@@ -125,8 +125,10 @@ import Testing
     func checkersAreIndependent() throws {
         let checkers = ["History", "Checkers", "ExperimentMetrics"]
         for name in checkers {
+            // The metrics of load judge the customers' calls, and say nothing about the data.
+            let allowed = checkers + (name == "ExperimentMetrics" ? ["Overload"] : [])
             for file in try SourceTree.swiftFiles(of: .init(folder: "Verification", name: name)) {
-                #expect(Set(file.imports).isSubset(of: checkers), "\(file.path)")
+                #expect(Set(file.imports).isSubset(of: allowed), "\(file.path)")
             }
         }
     }

@@ -10,7 +10,7 @@ import time
 import types
 
 from client import Connection, ServiceError, item_of_size
-from cluster import BenchError, die_with_parent, resident_bytes, table_definition, wait_until
+from cluster import BenchError, die_with_parent, proportional_bytes, table_definition, wait_until
 from figures import Targets, table, text
 from instructions import REGION, CountedNode
 
@@ -177,11 +177,11 @@ def memory(settings):
             for _ in range(100):
                 read(0)
             collector.ask(True)
-            before, grown = resident_bytes(process.pid), {}
+            before, grown = proportional_bytes(process.pid), {}
             for count in (10_000, settings.items):
                 for start in range(0, count, 100):
                     read(start)
-                grown[count] = resident_bytes(process.pid) - before
+                grown[count] = proportional_bytes(process.pid) - before
                 [ranking] = collector.ask(True)[-1]["rankings"]
                 if count == 10_000 and ranking["keyCount"] != count:
                     raise BenchError(f"of {count} keys {ranking['keyCount']} were tracked")

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from client import Connection
-from cluster import BenchError, Cluster, resident_bytes
+from cluster import BenchError, Cluster, proportional_bytes
 from figures import Targets, median, quantile, table, text
 
 EAST, WEST = "us-east-1", "eu-west-1"
@@ -98,12 +98,12 @@ def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
     settings.progress("setting and clearing faults")
     with Cluster(settings, "three-regions") as cluster:
         cluster.create_table(TABLE, regions=cluster.regions, stream="NEW_AND_OLD_IMAGES")
-        before = resident_bytes(cluster.state["pid"])
+        before = proportional_bytes(cluster.state["pid"])
         times = {
             name: set_and_clear(cluster, fault, settings.repetitions)
             for name, fault in FAULTS.items()
         }
-        growth = resident_bytes(cluster.state["pid"]) - before
+        growth = proportional_bytes(cluster.state["pid"]) - before
     settings.progress(f"{settings.races:,} races")
     raced = races(settings, "none", settings.races)
     distant = races(settings, "aws", settings.races // 10)

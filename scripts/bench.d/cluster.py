@@ -39,10 +39,11 @@ def cpu_seconds(pid):
     return time.clock_gettime((~pid << 3) | 2)
 
 
-def resident_bytes(pid):
-    """Resident set of a process."""
-    with open(f"/proc/{pid}/statm") as file:
-        return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+def proportional_bytes(pid):
+    """Proportional set size (PSS) of a process, which divides shared pages among their users."""
+    with open(f"/proc/{pid}/smaps_rollup") as file:
+        words = file.read().split()
+    return int(words[words.index("Pss:") + 1]) * 1024
 
 
 def die_with_parent():

@@ -17,7 +17,7 @@ import tempfile
 import time
 
 from client import Connection, ServiceError, encode, item_of_size
-from cluster import BenchError, Cluster, Node, cpu_seconds, resident_bytes, wait_until
+from cluster import BenchError, Cluster, Node, cpu_seconds, proportional_bytes, wait_until
 from figures import Targets, median, table, text
 from throughput import BATCH, CONNECTIONS, ITEM_BYTES, Target, run_once, write_script
 
@@ -216,7 +216,7 @@ def overflow(settings, cache):
                 if answer.get("UnprocessedItems"):
                     raise BenchError("a batch was not written whole")
             status = cache.status(primary)
-            marks.append({"written": times * count, "resident": resident_bytes(primary.pid)}
+            marks.append({"written": times * count, "pss": proportional_bytes(primary.pid)}
                          | {key: status[key] for key in ("items", "bytes", "bytesMax", "evicted")})
     return marks
 
@@ -294,9 +294,9 @@ def run(settings):
          text(one["cpuRatio"], "", 2), text(one["p50"], "ms", 2), text(one["p99"], "ms", 2)]
         for one in entries]))
     print(f"\nThe primary, which may hold {settings.megabytes} MB:")
-    print(table(["items written", "held", "evicted", "counted", "resident"], [
+    print(table(["items written", "held", "evicted", "counted", "pss"], [
         [text(one["written"], "", 0), text(one["items"], "", 0), text(one["evicted"], "", 0),
-         text(one["bytes"] / 1e6, "MB"), text(one["resident"] / 1e6, "MB")] for one in memory]))
+         text(one["bytes"] / 1e6, "MB"), text(one["pss"] / 1e6, "MB")] for one in memory]))
     print(f"\nFrom kill -9 of the primary until a write succeeds, {len(gaps)} times: "
           f"p50 {median(gaps) * 1e3:.0f} ms, max {max(gaps) * 1e3:.0f} ms")
     targets = Targets()
@@ -305,6 +305,6 @@ def run(settings):
     node, hit, _, bare = (one["cpu"] for one in entries[:4])
     targets.at_most("a hit, DAX protocol: the same without the sockets' share", (hit - bare) / (node - bare), 0.5, "", 2)
     targets.at_most("memory that a full cache has taken, × its limit",
-                    (memory[-1]["resident"] - memory[0]["resident"]) / memory[-1]["bytesMax"], 2, "", 2)
+                    (memory[-1]["pss"] - memory[0]["pss"]) / memory[-1]["bytesMax"], 2, "", 2)
     targets.below("without a primary after kill -9, p50", median(gaps), 1, "s", 3)
     return {"entries": entries, "memory": memory, "withoutPrimary": gaps}, targets, time.monotonic() - start

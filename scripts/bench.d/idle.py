@@ -5,7 +5,7 @@ from typing import Any
 
 from client import Connection
 from cluster import (
-    Cluster, cpu_seconds, is_active, is_gone, resident_bytes, table_definition, wait_until)
+    Cluster, cpu_seconds, is_active, is_gone, proportional_bytes, table_definition, wait_until)
 from figures import Targets, quantile, table, text
 
 
@@ -36,7 +36,7 @@ def observe(cluster, seconds):
     settle(cluster)
     used = sample(cluster, seconds)
     return {
-        node.name: {"cpu": used[node.name], "resident": resident_bytes(node.pid)}
+        node.name: {"cpu": used[node.name], "pss": proportional_bytes(node.pid)}
         for node in cluster.nodes}
 
 
@@ -49,7 +49,7 @@ def wake_ups(pid: int) -> int:
 
 
 def idle_use(kinds: dict[str, list[int]], seconds: float) -> dict[str, dict[str, float]]:
-    """Percent of a core, wake-ups a second and resident bytes, by kind of process and in total."""
+    """Percent of a core, wake-ups a second and PSS, by kind of process and in total."""
     def counters() -> dict[str, tuple[float, int]]:
         return {kind: (sum(map(cpu_seconds, pids)), sum(map(wake_ups, pids)))
                 for kind, pids in kinds.items() if pids}
@@ -61,10 +61,10 @@ def idle_use(kinds: dict[str, list[int]], seconds: float) -> dict[str, dict[str,
         kind: {
             "cpu": 100 * (cpu - before[kind][0]) / elapsed,
             "wakeUps": (count - before[kind][1]) / elapsed,
-            "resident": sum(map(resident_bytes, kinds[kind])),
+            "pss": sum(map(proportional_bytes, kinds[kind])),
         }
         for kind, (cpu, count) in after.items()}
-    use["total"] = {key: sum(one[key] for one in use.values()) for key in ("cpu", "wakeUps", "resident")}
+    use["total"] = {key: sum(one[key] for one in use.values()) for key in ("cpu", "wakeUps", "pss")}
     return use
 
 
@@ -72,7 +72,7 @@ def use_table(clusters: dict[str, dict[str, dict[str, float]]]) -> str:
     """The results of `idle_use` for several clusters, by name."""
     return str(table(["idle", "processes", "CPU", "wake-ups/s", "memory"], [
         [name, kind, text(use["cpu"], "%", 2), text(use["wakeUps"], digits=0),
-         text(use["resident"] / 1e6, "MB")]
+         text(use["pss"] / 1e6, "MB")]
         for name, kinds in clusters.items() for kind, use in kinds.items()]))
 
 
@@ -128,8 +128,8 @@ def run(settings):
     rows = [
         [
             name, text(before[name]["cpu"], "%", 2), text(after[name]["cpu"], "%", 2),
-            text(before[name]["resident"] / 1e6, "MB"), text(after[name]["resident"] / 1e6, "MB"),
-            text((after[name]["resident"] - before[name]["resident"]) / 1e6, "MB"),
+            text(before[name]["pss"] / 1e6, "MB"), text(after[name]["pss"] / 1e6, "MB"),
+            text((after[name]["pss"] - before[name]["pss"]) / 1e6, "MB"),
         ]
         for name in before
     ]
@@ -142,7 +142,7 @@ def run(settings):
     ]))
     total = {key: sum(one["cpu"] for one in state.values())
              for key, state in (("before", before), ("after", after))}
-    added = max(after[name]["resident"] - before[name]["resident"] for name in before) / 1e6
+    added = max(after[name]["pss"] - before[name]["pss"] for name in before) / 1e6
     targets = Targets()
     targets.at_most("idle default cluster, all processes", default["total"]["cpu"], 2, "% of a core", 2)
     targets.below(f"CPU added by {len(names)} idle tables, all nodes",

@@ -1,4 +1,4 @@
-"""What regions, nodes and tables cost in messages, memory and control plane: docs/internals/scale.md."""
+"""What regions, nodes and tables cost in messages, memory and control plane: see README.md."""
 import json
 import os
 import pathlib
@@ -7,7 +7,7 @@ import tempfile
 import time
 
 import curves
-from cluster import BenchError, Cluster, cpu_seconds, resident_bytes
+from cluster import BenchError, Cluster, cpu_seconds, proportional_bytes
 from figures import Targets, table
 
 NODES_PER_REGION = 10
@@ -135,7 +135,7 @@ def real(settings, shape):
             return {
                 "the charter: kB": next(cluster.directory.glob("*/charter*")).stat().st_size / 1e3,
                 "a node: sockets": sum(map(sockets, pids)) / len(pids),
-                "a node: resident MB": sum(map(resident_bytes, pids)) / len(pids) / 1e6,
+                "a node: PSS, MB": sum(map(proportional_bytes, pids)) / len(pids) / 1e6,
                 **{f"{name}: % of a core": sum(map(used.get, some)) / len(some) / REAL_SECONDS * 100
                    for name, some in kinds.items()}}
 

@@ -2,7 +2,7 @@
 import time
 
 from client import Connection, ServiceError
-from cluster import BenchError, Cluster, has_replica, in_parallel, resident_bytes, table_definition
+from cluster import BenchError, Cluster, has_replica, in_parallel, proportional_bytes, table_definition
 from figures import Targets, median, table, text
 
 TABLE = "first"
@@ -85,7 +85,7 @@ def measure(settings):
         steps = in_parallel(lambda region: first_put(cluster, region), cluster.regions)
         cluster.wait_ready()
         ready = time.monotonic()
-        idle = [resident_bytes(node.pid) for node in cluster.nodes]
+        idle = [proportional_bytes(node.pid) for node in cluster.nodes]
         spread = global_table(cluster)
         return {
             "created": max(step[0] for step in steps) - begin,
@@ -93,7 +93,7 @@ def measure(settings):
             "put": max(step[2] for step in steps) - begin,
             "tableCreation": max(step[1] - step[0] for step in steps),
             "ready": ready - begin, "globalTable": spread,
-            "residentMedian": median(idle), "residentMax": max(idle),
+            "pssMedian": median(idle), "pssMax": max(idle),
         }
     finally:
         cluster.close()
@@ -121,11 +121,11 @@ def run(settings):
         row("CreateTable accepted to ACTIVE, slowest region", "tableCreation"),
         row("a global table in all regions, one put each", "globalTable"),
     ]))
-    memory = median([one["residentMedian"] for one in runs]) / 1e6
-    most = max(one["residentMax"] for one in runs) / 1e6
-    print(f"  resident memory of an idle node: median {memory:.1f} MB, max {most:.1f} MB")
+    memory = median([one["pssMedian"] for one in runs]) / 1e6
+    most = max(one["pssMax"] for one in runs) / 1e6
+    print(f"  memory (PSS) of an idle node: median {memory:.1f} MB, max {most:.1f} MB")
     targets = Targets()
     targets.at_most("start to first put in every region, p50",
                     median([one["put"] for one in runs]), 3, "s", 2)
-    targets.at_most("resident memory of an idle node, max", most, 40, "MB")
+    targets.at_most("memory (PSS) of an idle node, max", most, 40, "MB")
     return {"runs": runs}, targets, time.monotonic() - start

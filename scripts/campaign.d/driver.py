@@ -9,7 +9,6 @@ import itertools
 import time
 
 import matrix
-from results import FAILED
 from schedule import BATCH_SECONDS, LOSSES_MAX, Schedule, Span
 from trouble import CampaignError
 from worker import outcome
@@ -42,8 +41,7 @@ class Driver:
 
     @property
     def wants_seeds(self):
-        failed = sum(self.counts[verdict] for verdict in FAILED)
-        return self.schedule.left > 0 and failed < self.limits.stop_after
+        return self.schedule.left > 0
 
     @property
     def has_work(self):

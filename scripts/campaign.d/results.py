@@ -31,7 +31,7 @@ CREATE VIEW IF NOT EXISTS results AS
 class Results:
     """Changes are made inside `with results.database:`, so that they count whole or not at all."""
 
-    def __init__(self, folder, again):
+    def __init__(self, folder):
         self.database = sqlite3.connect(folder.results, timeout=60)
         self.database.executescript(SCHEMA)
         with self.database:
@@ -46,8 +46,7 @@ class Results:
                     number, cell["experiment"], cell["topology"], json.dumps(cell["variables"]),
                     " ".join(command)))
             # It may have been the machines' fault: who goes on gives these seeds another chance.
-            for verdict in ("abandoned", *again):
-                self._forget(verdict)
+            self._forget("abandoned")
 
     def _forget(self, verdict):
         self.database.execute("DELETE FROM runs WHERE cause IS NOT NULL AND verdict = ?", (verdict,))

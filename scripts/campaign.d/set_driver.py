@@ -70,8 +70,8 @@ class SetDriver(Driver):
         tasks = {"kit": kit, "seeds": [1, 1], "cells": cells}
         folder = SimpleNamespace(tasks=tasks, kit=Path(), results=":memory:")
         timeout = max(run["timeoutSeconds"] for run in runs)
-        limits = SimpleNamespace(timeout=timeout, shrink_for=0, stop_after=math.inf)
-        super().__init__(folder, Results(folder, []), limits, channel)
+        limits = SimpleNamespace(timeout=timeout, shrink_for=0)
+        super().__init__(folder, Results(folder), limits, channel)
         self.runs, self.jobs, self.channel = runs, jobs or math.inf, channel
         self.repeated: set[int] = set()
 

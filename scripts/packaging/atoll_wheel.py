@@ -93,7 +93,6 @@ def members(tree: Path) -> dict[str, bytes]:
         if path.is_file() and path.suffix != ".pyc"
     }
     paths[f"{scripts}/atoll"] = tree / "bin/atoll"
-    paths[f"{scripts}/with-atoll"] = ROOT / "scripts/packaging/with-atoll"
     manual = f"{release_name()}.data/data/share/doc/atoll"
     for path in [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*"))]:
         if path.is_file():

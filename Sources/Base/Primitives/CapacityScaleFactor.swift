@@ -4,6 +4,12 @@
 /// provisioned capacity.
 public struct CapacityScaleFactor: Hashable, Sendable {
     public let millionths: UInt32
+    /// Whether the requests are a sample of a larger traffic, which has more keys too.
+    ///
+    /// Only a key that recurs in the sample is then as hot as the factor says.
+    public private(set) var isSample = false
+
+    private static let samplePrefix = "sample:"
 
     public static let real = CapacityScaleFactor(unchecked: 1_000_000)
     public static let millionthsRange: ClosedRange<UInt32> = 100...1_000_000
@@ -15,9 +21,17 @@ public struct CapacityScaleFactor: Hashable, Sendable {
         self.millionths = millionths
     }
 
-    /// Reads `real`, `×0.01`, `x0.01` or `0.01`.
+    /// Creates the factor for a sample in which each request stands for `weight` of them.
+    public init?(sampling weight: Double) {
+        guard weight >= 1 else { return nil }
+        self.init(millionths: UInt32((1e6 / weight).rounded()))
+        self.isSample = self != .real
+    }
+
+    /// Reads `real`, `×0.01`, `x0.01`, `0.01` or `sample:0.01`.
     public init?(_ text: String) {
-        let number = text == "real" ? "1" : text.dropFirst(["×", "x"].contains(text.first) ? 1 : 0)
+        let prefix = ["×", "x", Self.samplePrefix].first(where: text.hasPrefix) ?? ""
+        let number = text == "real" ? "1" : text.dropFirst(prefix.count)
         let parts = number.split(separator: ".", omittingEmptySubsequences: false)
         let fraction = parts.count == 2 ? String(parts[1]) : ""
         guard parts.count <= 2, fraction.count <= 6, parts.allSatisfy({ !$0.isEmpty }),
@@ -27,14 +41,15 @@ public struct CapacityScaleFactor: Hashable, Sendable {
             )
         else { return nil }
         self.init(millionths: millionths)
+        self.isSample = prefix == Self.samplePrefix && self != .real
     }
 
-    /// `real`, or `×0.01`.
+    /// `real`, `×0.01` or `sample:0.01`.
     public var text: String {
         guard self != .real else { return "real" }
         var digits = String(self.millionths + 1_000_000).dropFirst()
         while digits.last == "0" { digits.removeLast() }
-        return "×0." + digits
+        return (self.isSample ? Self.samplePrefix : "×") + "0." + digits
     }
 
     /// The scaled cost of half a capacity unit, in microunits.

@@ -40,8 +40,13 @@ public enum CommandCatalog {
 
     private static let lifecycle = """
         up: start a cluster and wait until every region is ready
-        [TOPOLOGY]: a file or a built-in name (default: the cluster's last one, or three-regions)
+        [TOPOLOGY]: a file or a built-in name (default: as last run, atoll.yaml, or three-regions)
+        --regions LIST: a new cluster's regions, such as us-east-1,eu-west-1, or how many
+        --nodes N: a new cluster's nodes in each region (default 3)
         --detach: run in the background and return when the cluster is ready
+        --fresh: delete the cluster's existing data first
+        --cluster NAME: name of the cluster (default: the topology's)
+        \(CommonOptions.offset)
         (--detached): run as the background process of --detach
         --immediate: table changes need no waiter, and reads see their region's writes
         (--local ORIGINS): run as "atoll local", with this CORS allow list
@@ -53,13 +58,11 @@ public enum CommandCatalog {
         (--delay-indexes): with --like: report changes of global indexes as in progress for 2s
         (--extra-port PORT): also serve all regions on this port of localhost
         --attach: use the nodes that agents run on the topology's hosts
-        --fresh: delete the cluster's existing data first
         --fresh-region REGION: delete only this region's data; may be repeated
         --repair: rebuild all nodes from what their disks hold, as after a power cut
         --snapshot SNAPSHOT: start from a snapshot's data and topology (a name or a file)
         --trust: with --snapshot: allow its triggers to run their commands
         --keep-credentials: let triggers use your AWS credentials and reach AWS
-        --cluster NAME: name of the cluster (default: the topology's)
         --record FOLDER: record client and replica operations for "atoll history check"
         --listen ADDRESS: listen on this address, such as 0.0.0.0 (default: loopback only)
         --api-listen ADDRESS: also serve the dashboard and HTTP API here; callers need a token
@@ -70,10 +73,12 @@ public enum CommandCatalog {
         --time FACTOR: speed up timeouts of hours and days, such as x1000
         --traces ADDRESS: send OpenTelemetry traces to a local collector (OTLP over HTTP)
         --trace-share PERCENT: sampling rate, unless the client sets one (default 100%)
-        --die-with-parent: stop when standard input closes
-        \(CommonOptions.offset)
-        $ atoll up # three regions, nine nodes, in the foreground
-        $ atoll up two-small --detach # a small cluster in the background
+        (--die-with-parent): stop when standard input closes
+        (--unmeasured): do not measure outages, because an experiment does
+        $ atoll up # resume, or start atoll.yaml, or three regions of three nodes
+        $ atoll up --regions us-east-1,eu-west-1 --nodes 5 --detach # without a file
+        $ atoll up --fresh # begin again with empty data, and run the setup of atoll.yaml
+        $ atoll up two-small --detach # a built-in topology, in the background
         $ atoll up one-region --cluster b --port-offset 1000 # a second cluster
         $ atoll up --snapshot bug-4711.tar.zst # restore a saved cluster
         $ atoll up three-hosts --attach # nodes on other hosts; see atoll agent --help
@@ -86,6 +91,30 @@ public enum CommandCatalog {
         \(CommonOptions.cluster)
         --all: stop every cluster in this directory
         $ atoll down # stop the running cluster
+
+        env: print the variables that point AWS SDKs at the cluster
+        --region REGION: the clients' region (default: AWS_REGION, or the cluster's default region)
+        \(CommonOptions.cluster)
+        --json: print a JSON object; null marks a variable to remove
+        $ atoll env # in sh, bash or zsh: eval "$(atoll env)"
+        $ atoll env --region eu-west-1 --json # for a program
+
+        logs: print the logs of a running or stopped cluster
+        [NODE]: a node, a DAX node, gateway, supervisor or setup (default: all)
+        --follow: also print new lines, until Ctrl-C
+        --limit N: the last N lines of each log (default: 1000 for one log, otherwise 10)
+        \(CommonOptions.cluster)
+        $ atoll logs # the latest lines of every process
+        $ atoll logs us-east-1-a --follow # watch one node
+        $ atoll logs supervisor # faults and other events, after "atoll up --detach"
+
+        cluster list: list this folder's clusters, and those that run in other folders
+        \(CommonOptions.json)
+        $ atoll cluster list # state, size, endpoint and disk use
+
+        cluster delete: delete a stopped cluster's folder, with its tables, backups and exports
+        NAME: a cluster from "atoll cluster list"
+        $ atoll cluster delete three-regions # snapshots and the reports of runs are kept
 
         cluster upgrade: switch the nodes to another binary with a rolling restart
         --binary FILE: the newer or older Atoll binary to run (required)
@@ -122,7 +151,7 @@ public enum CommandCatalog {
         node remove: drain a node's replicas, then stop it and delete its data
         NODE: a node, alive or dead; if it is still joining, the join is cancelled
         \(clusterAndJSON)
-        $ atoll node remove us-east-1-a2 # rejected if too few nodes or zones would remain
+        $ atoll node remove us-east-1-a2 # rejected for a region's, or a needed zone's, last node
         \(outcomes)
 
         node replace: move a node's replicas to a new node in its zone, then stop it
@@ -167,12 +196,10 @@ public enum CommandCatalog {
 
     private static let observation = """
         status: show regions, nodes, tables, leaders and active faults
-        --partitions: add one line per partition and region
         --ready: only check that the cluster accepts faults, as a health check
         --link: only print the dashboard's link, with the token that a container needs
         \(clusterAndJSON)
         $ atoll status # an overview of the cluster
-        $ atoll status --partitions # the leader of each partition
 
         tables: list all tables with their keys, indexes, settings and replicas
         \(clusterAndJSON)
@@ -290,10 +317,10 @@ public enum CommandCatalog {
         --region REGION: read this region's stream (default: the first region)
         --from-start: start at the oldest record (TRIM_HORIZON)
         --batch-size N: maximum records per invocation (default 100)
+        --filter PATTERN: pass only records that match this Lambda filter pattern
         --batch-window DURATION: maximum wait for a full batch (default 0)
         --retries N: discard a batch after N retries (default: retry until its records expire)
         --on-failure FILE: record discarded batches in FILE
-        --filter PATTERN: pass only records that match this Lambda filter pattern
         --set NAME=VALUE: another Lambda setting (ParallelizationFactor=2); may be repeated
         \(clusterAndJSON)
         $ atoll trigger add orders --exec ./handler.py # quote a command that has arguments
@@ -335,7 +362,7 @@ public enum CommandCatalog {
         $ atoll topology check three-regions # prints ok or the errors
 
         topology show: print a topology with every default filled in
-        [TOPOLOGY]: a file, or a name (default three-regions)
+        [TOPOLOGY]: a file, or a name (default: atoll.yaml, or three-regions)
         \(CommonOptions.json)
         $ atoll topology show five-regions # nodes, ports, round trips
         """

@@ -57,7 +57,6 @@ public struct SupervisorCommands {
     private func run() throws(ClusterError) -> Int32 {
         let (command, console) = (self.command, self.console)
         switch command.spec.name {
-        case "down": return try DownCommand.run(command, console)
         case "status": return try self.showStatus()
         case "cluster upgrade": return try UpgradeCommand.run(command, console)
         case "tables": return try self.showTables()
@@ -116,9 +115,22 @@ public struct SupervisorCommands {
             return try self.callSupervisorAndPrint(SupervisorAPI.faults) {
                 FaultView($1, clusterOption: command.clusterOption).renderFaultList($0.faults)
             }
-        case "fault random": return try NemesisCommand.run(command, console)
         case "pending": return try self.showPendingChanges()
         case "deliver": return try self.deliverPendingChanges()
+        default: return try self.runCommandOfOwnType()
+        }
+    }
+
+    /// Runs a command that finds its cluster itself, or needs none.
+    private func runCommandOfOwnType() throws(ClusterError) -> Int32 {
+        let (command, console) = (self.command, self.console)
+        switch command.spec.name {
+        case "down": return try DownCommand.run(command, console)
+        case "env": return try EnvCommand.run(command, console)
+        case "logs": return try LogsCommand.run(command, console)
+        case "cluster list": return ListClustersCommand.run(command, console)
+        case "cluster delete": return try DeleteClusterCommand.run(command, console)
+        case "fault random": return try NemesisCommand.run(command, console)
         case "heal": return try HealCommand.run(command, console)
         case "topology check", "topology show": return TopologyCommand.run(command, console)
         default: return try FaultCommand.run(command, console)
@@ -144,22 +156,14 @@ public struct SupervisorCommands {
             )
         }
         let table = self.command.optionValue("--table")
-        let reply = try self.fetchConflicts(
-            limit: max(number, ConflictCauseAnalysis.groupedMax),
-            table: table
-        )
+        let grouped = max(number, ConflictCauseAnalysis.groupedMax)
+        let reply = try self.fetchConflicts(limit: grouped, table: table)
         if let table, reply.value.total == 0 { self.warnIfMissing(table: table) }
         let view = ConflictView(style: self.console.style)
-        let causes = ConflictCauseAnalysis(reply.value)
-        var json = reply.json.addingMembers([
-            "causes": JSONValue(encoding: RunReport.LossCause.list(causes.causes)),
-            "causeCount": .integer(causes.causes.count),
-        ])
-        let listed = reply.json.arrayMember("conflicts").prefix(number)
-        json["conflicts"] = .array(Array(listed))
-        json["discarded"] = causes.discarded.map { .integer($0.count) } ?? .null
-        json["isDiscardedExact"] = .bool(causes.discarded?.isExact ?? false)
-        json["notes"] = .array(causes.notes.map(JSONValue.string))
+        let causes = self.explainConflicts(reply.value, limit: grouped, table: table)
+        var json = reply.json
+        for member in JSONValue(encoding: causes).members ?? [] { json[member.name] = member.value }
+        json["conflicts"] = .array(Array(reply.json.arrayMember("conflicts").prefix(number)))
         let text = view.renderList(
             reply.value,
             limit: number,
@@ -169,6 +173,26 @@ public struct SupervisorCommands {
         )
         self.console.print(json, for: self.command, or: text)
         return ExitCode.success
+    }
+
+    /// Groups conflicts by a recording's requests, or else by those that the gateway still has.
+    private func explainConflicts(
+        _ list: SupervisorAPI.WriteConflictList,
+        limit: Int,
+        table: String?
+    )
+        -> SupervisorAPI.ConflictCauses
+    {
+        if let path = list.recording { return ConflictCauseAnalysis.explain(list, recording: path) }
+        guard !list.conflicts.isEmpty else { return ConflictCauseAnalysis.explain(list, by: nil) }
+        let request = SupervisorAPI.ConflictsRequest { ($0.limit, $0.table) = (limit, table) }
+        do throws(ClusterError) {
+            return try self.callSupervisor(SupervisorAPI.conflictCauses, request).value
+        } catch {
+            var causes = ConflictCauseAnalysis.explain(list, by: nil)
+            causes.notes.append("expressions are unknown: \(error.message)")
+            return causes
+        }
     }
 
     /// Fetches the latest conflicts, in as many responses as they need.

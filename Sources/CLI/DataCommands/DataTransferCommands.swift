@@ -66,15 +66,13 @@ public enum DataTransferCommands {
         --format FORMAT: dynamodb-json or ion; for files also json or csv (default: by extension)
         --at TIME: export time, in the formats of "atoll backup restore" (default: now)
         --since TIME: only items changed since this time, with old and new images
-        --where CONDITION: only items that match this filter expression, with inline values
-        --select NAME,NAME: only these attributes
         --region REGION: source region (default: the first that has the table)
         --escape-formulas: in CSV, put ' before text that a spreadsheet would evaluate
         --force: replace the file if it exists
         \(common)
         $ atoll table export music # writes music.jsonl, which "atoll table import" reads
-        $ atoll table export music songs.csv --where "year < 1970 AND artist = 'Nina Simone'" # CSV
-        $ atoll table export music - --format json --select artist,title # plain JSON, for a pipe
+        $ atoll table export music songs.csv # CSV, for a spreadsheet
+        $ atoll table export music - --format json # plain JSON, for a pipe
         $ atoll table export music s3://lake/music --since "1h ago" # in DynamoDB's export layout
 
         table import: create a table from JSON lines, CSV, an SQLite database or an SQL dump
@@ -82,11 +80,11 @@ public enum DataTransferCommands {
         --name NAME: name of a new table (default: that in a batch file, or the file name)
         --into TABLE: write the items to this existing table instead
         --key COLUMN[,COLUMN]: partition key and sort key (default: the primary key, or a guess)
+        --dry-run: report the rows that would be rejected; import nothing
         --write-mapping FILE: save the proposed mapping for editing and exit; - prints it
         --mapping FILE: use this mapping of keys, indexes and types; start from --write-mapping
         --from NAME: the table or member of a JSON file that has the items; . for the outer object
         --rows-only: ignore SQL statements that change rows, and the conditions of put requests
-        --dry-run: report the rows that would be rejected; import nothing
         --format FORMAT: json, dynamodb-json, csv, sqlite, sqlite-dump, postgres, mysql or sql
         --delimiter CHARACTER: CSV delimiter, or "tab" (default: detected)
         --no-header: the first CSV row is data; columns are named column1, column2 and so on

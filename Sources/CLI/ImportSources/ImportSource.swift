@@ -144,7 +144,7 @@ public enum FileFormat: String, CaseIterable, Sendable {
             throw InputStream(input).makeError(
                 "neither UTF-8 text nor an SQLite database",
                 line: TextPosition(offset: offset, in: start).line,
-                hint: "\"atoll table import --help\" lists the supported formats. If it is text: "
+                hint: "\"atoll help table import\" lists the supported formats. If it is text: "
                     + TextEncoding.conversionHint(for: input.name, hasOption: true)
             )
         } else {

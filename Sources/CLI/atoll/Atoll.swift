@@ -29,6 +29,7 @@ import TableJobs
                     guard command.spec.name == "up" else {
                         return try SupervisorCommands.run(command, console)
                     }
+                    try UpCommand.checkSnapshotOptions(of: command)
                     let start = try SnapshotCommands.installSnapshotIfRequested(
                         command,
                         console,

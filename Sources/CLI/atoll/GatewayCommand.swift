@@ -76,7 +76,7 @@ enum GatewayCommand {
                 file: recording.clients,
                 recording: command.optionValue("--recording"),
                 topology: topology.name,
-                regions: topology.regions.map(\.name)
+                regions: first.namesByRank
             )
         }
         if let address = command.optionValue("--listen").flatMap({ ListenAddress($0) }) {
@@ -198,6 +198,7 @@ enum GatewayCommand {
                 )
             }
         )
+        configuration.namesByRank = topology.regions.map(\.name)
         configuration.servicesPort = ports.control
         configuration.routes = topology.routing.map {
             .init($0, regions: topology.routedRegions, port: ports.global, dnsPort: ports.dns)

@@ -71,6 +71,9 @@ END
 BEGIN("page/film.js")
 #embed "../../ControlPlane/Dashboard/Page/film.js"
 END
+BEGIN("page/goodput.js")
+#embed "../../ControlPlane/Dashboard/Page/goodput.js"
+END
 BEGIN("page/header.js")
 #embed "../../ControlPlane/Dashboard/Page/header.js"
 END
@@ -419,6 +422,9 @@ END
 BEGIN("experiments/replica-denied.yaml")
 #embed "../../../scripts/experiments/replica-denied.yaml"
 END
+BEGIN("experiments/retry-storm.yaml")
+#embed "../../../scripts/experiments/retry-storm.yaml"
+END
 BEGIN("experiments/rolling-restart.yaml")
 #embed "../../../scripts/experiments/rolling-restart.yaml"
 END
@@ -470,6 +476,9 @@ END
 BEGIN("experiments/scenarios/failover-with-skew.yaml")
 #embed "../../../scripts/experiments/scenarios/failover-with-skew.yaml"
 END
+BEGIN("experiments/scenarios/failover-with-surge.yaml")
+#embed "../../../scripts/experiments/scenarios/failover-with-surge.yaml"
+END
 BEGIN("experiments/scenarios/flapping.yaml")
 #embed "../../../scripts/experiments/scenarios/flapping.yaml"
 END
@@ -503,11 +512,17 @@ END
 BEGIN("experiments/scenarios/region-slow.yaml")
 #embed "../../../scripts/experiments/scenarios/region-slow.yaml"
 END
+BEGIN("experiments/scenarios/short-outage.yaml")
+#embed "../../../scripts/experiments/scenarios/short-outage.yaml"
+END
 BEGIN("experiments/scenarios/slow-replication.yaml")
 #embed "../../../scripts/experiments/scenarios/slow-replication.yaml"
 END
 BEGIN("experiments/scenarios/standby-down.yaml")
 #embed "../../../scripts/experiments/scenarios/standby-down.yaml"
+END
+BEGIN("experiments/scenarios/throttled-replica.yaml")
+#embed "../../../scripts/experiments/scenarios/throttled-replica.yaml"
 END
 BEGIN("experiments/scenarios/writes-fail.yaml")
 #embed "../../../scripts/experiments/scenarios/writes-fail.yaml"
@@ -934,6 +949,9 @@ BEGIN("demos/leader-dies.yaml")
 END
 BEGIN("demos/hot-key.yaml")
 #embed "../../Lab/Demos/Data/hot-key.yaml"
+END
+BEGIN("demos/retry-storm.yaml")
+#embed "../../Lab/Demos/Data/retry-storm.yaml"
 END
 BEGIN("demo-files/causal-order.yaml")
 #embed "../../Lab/Demos/Data/files/causal-order.yaml"

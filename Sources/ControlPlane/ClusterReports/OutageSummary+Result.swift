@@ -38,18 +38,25 @@ extension OutageSummary {
             }
         self.cause = NameListFormatter.format(result.causes.map(\.title), max: 3)
         self.figures = result.figures.map(Self.describe(figure:))
-        self.moves = Self.describe(moves: result.moves, isFinal: result.state == .final)
+        // Atoll knows the moves of its own clients only.
+        let hasLoad = result.generatedRequests != 0
+        self.moves =
+            hasLoad ? Self.describe(moves: result.moves, isFinal: result.state == .final) : []
         self.elections = Self.describe(elections: result.elections)
-        self.notes = Array(result.notes.prefix(Self.listedMax))
+        let own = result.requests.flatMap { $0 > 0 ? DisplayFormat.pluralize($0, "request") : nil }
+        let basis = own.map { ["Measured \($0) of your own clients."] } ?? []
+        self.notes = Array((basis + result.notes).prefix(Self.listedMax))
     }
 
     private static func describe(figure: OutageResult.Figure) -> Figure {
         let (label, meaning) =
             switch (figure.name, figure.unit) {
-            case ("detection", _): ("Noticed", "from the start until requests failed")
+            case ("detection", _): ("Noticed", "from the latest fault until requests failed")
             case ("rto", _): ("RTO", "longest time without service")
-            case ("rpo", .seconds): ("RPO", "age of the oldest unreplicated write")
-            case ("rpo", .count): ("Unreplicated", "acknowledged writes not yet replicated")
+            case ("rpo", .seconds): ("RPO", "age of the oldest unreplicated write at the fault")
+            case ("rpo", .count):
+                ("Unreplicated", "acknowledged writes not replicated at the fault")
+            case ("exposure", _): ("Backlog", "most unreplicated writes at any later time")
             case ("lost", _): ("Lost", "acknowledged writes lost after the heal")
             case ("converged", _): ("Converged", "from the heal until all regions caught up")
             default: (figure.name, figure.definition)

@@ -44,6 +44,8 @@ import Primitives
     public private(set) var servedBy: String?
     /// Whether requests name their region even where no global endpoint needs it.
     public var alwaysNamesRegion = false
+    /// Whether requests carry the control header, by which a gateway knows those of `atoll load`.
+    public var marksRequests = false
     private let routing: Routing
     private let timeout: Nanoseconds
     private let inFlightMax: Int
@@ -134,6 +136,7 @@ import Primitives
             body: body,
             isRead: isRead,
             namesRegion: self.alwaysNamesRegion,
+            isMarked: self.marksRequests,
             usesOwnConnection: usesOwnConnection
         )
         // A client leaves a region after two failures, so this lets it try every region.
@@ -202,7 +205,11 @@ import Primitives
         for region in self.preference.avoided {
             guard let sender = self.senders[region], !sender.isChecking else { continue }
             sender.isChecking = true
-            let check = LoadSender.Request(body: makeCheck(), isRead: true)
+            let check = LoadSender.Request(
+                body: makeCheck(),
+                isRead: true,
+                isMarked: self.marksRequests
+            )
             self.sendOnce(check, start: self.loop.now, in: region) { _ in sender.isChecking = false
             }
         }

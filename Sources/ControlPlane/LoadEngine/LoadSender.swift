@@ -10,6 +10,7 @@ import JSON
         var body: JSONValue
         var isRead: Bool
         var namesRegion = false
+        var isMarked = false
         var usesOwnConnection = false
     }
 
@@ -55,6 +56,7 @@ import JSON
                 "AWS4-HMAC-SHA256 Credential=\(scope), SignedHeaders=host, Signature=0"
             )
         }
+        if request.isMarked { builder.setHeader("x-atoll-control", "1") }
         let pool = request.usesOwnConnection ? KeepAlivePool(self.loop) : self.pool
         let bytes = builder.serialize(body: request.body.serialized())
         let timeout = deadline - min(deadline, self.loop.now)

@@ -1,4 +1,5 @@
 public import EventLoop
+public import Overload
 
 /// Starts requests at fixed rates, however slow the responses are.
 public enum OpenLoopSchedule {
@@ -8,6 +9,7 @@ public enum OpenLoopSchedule {
     public static func start(
         ratesPerSecond rates: [Int],
         tick: UInt64,
+        surges: @escaping () -> [ArrivalSchedule.Surge] = { [] },
         on loop: EventLoop,
         send: @escaping (_ index: Int, _ start: UInt64) -> Void
     ) -> LoopTimer {
@@ -15,9 +17,10 @@ public enum OpenLoopSchedule {
         return loop.startTimer(afterNanoseconds: tick, everyNanoseconds: tick) {
             let now = loop.now
             for (index, rate) in rates.enumerated() {
+                let schedule = ArrivalSchedule(rate: rate, surges: surges())
                 while nextStarts[index] <= now {
                     send(index, nextStarts[index])
-                    nextStarts[index] += 1_000_000_000 / UInt64(rate)
+                    nextStarts[index] = schedule.arrival(after: nextStarts[index])
                 }
             }
         }

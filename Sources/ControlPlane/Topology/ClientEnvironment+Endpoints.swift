@@ -12,9 +12,6 @@ extension ClientEnvironment {
         "localhost", "localhost.localstack.cloud", "docker.internal",
     ]
 
-    /// The region of the profile that this environment selects.
-    public var profileRegion: String? { AWSProfiles(of: self).profiles["default"]?["region"] }
-
     /// Moves DynamoDB to another address, with the fallback if that led to the same place.
     ///
     /// Many programs pass `AWS_ENDPOINT_URL` to their DynamoDB client themselves.
@@ -45,7 +42,12 @@ extension ClientEnvironment {
     func keepingLocalEndpoints(adding profile: [String: String], fallback: String)
         -> ClientEnvironment
     {
-        let local = self.removingVariable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")
+        // After `atoll env`, the fallback is another cluster rather than the user's emulator.
+        let isOfCluster =
+            self[Self.confinedVariable] != nil
+            && self[Self.fallbackVariable] == self["AWS_ENDPOINT_URL_DYNAMODB"]
+        let inherited = isOfCluster ? self.removingVariable(Self.fallbackVariable) : self
+        let local = inherited.removingVariable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")
             .removingVariables { $0.hasPrefix(Self.fallbackVariable) && !Self.isLocal(url: $1) }
         guard local[Self.fallbackVariable] == nil else { return local }
         var result = local.settingVariables([Self.fallbackVariable: fallback])

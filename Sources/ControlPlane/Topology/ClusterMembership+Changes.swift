@@ -99,11 +99,13 @@ extension ClusterMembership {
     /// Makes a joining node leave.
     ///
     /// The node that it was to replace stays, as do any other leaving nodes that the replication
-    /// factor and zone spread require.
+    /// factor and zone spread require. Nodes whose join was aborted before do not return.
     public mutating func abortJoin(_ node: String) {
         guard let id = self.id(ofNode: node), self.nodes[id].state == .joining else { return }
         let region = self.regions[self.nodes[id].rank].name
-        let leaving = self.nodes(of: region).filter { $0.state == .leaving }
+        let leaving = self.nodes(of: region).filter { other in
+            other.state == .leaving && !self.wasAdded(other, withNode: id)
+        }
         self.setState(of: node, to: .leaving)
         if let replaced = leaving.first(where: { $0.ringName == self.nodes[id].ringName }) {
             self.setState(of: replaced.name, to: .member)
@@ -115,6 +117,17 @@ extension ClusterMembership {
             if zones.count < self.replicationFactor || lacksZone {
                 self.setState(of: other.name, to: .member)
             }
+        }
+    }
+
+    /// Whether one change added both nodes, which then have consecutive ids and versions.
+    private func wasAdded(_ other: Node, withNode id: Int) -> Bool {
+        guard !self.isInitialMember(other), let otherID = self.id(ofNode: other.name) else {
+            return false
+        }
+        let added = self.nodes[min(id, otherID)...max(id, otherID)]
+        return zip(added, added.dropFirst()).allSatisfy { earlier, later in
+            later.rank == earlier.rank && later.since == earlier.since + 1
         }
     }
 

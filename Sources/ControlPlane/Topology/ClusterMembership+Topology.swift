@@ -65,6 +65,11 @@ extension ClusterMembership {
         return membership.isWithinLimits ? membership : nil
     }
 
+    /// Returns the replicas of each partition in a region, once the changes in flight are complete.
+    public func replicaCount(in region: String) -> Int {
+        min(self.replicationFactor, self.nodes(of: region).count(where: \.stays))
+    }
+
     /// The zone of each node that stays in a region.
     func zonesOfNodes(in region: String) -> [String] {
         self.nodes(of: region).filter(\.stays).map(self.zone)
@@ -86,19 +91,17 @@ extension Topology {
         let known = membership.regionNames.map { self.region(named: $0) }
         numbered.nodes = zip(membership.nodes, membership.nodeNames).enumerated().map { id, entry in
             let (node, name) = entry
-            let port = { (first: UInt16) in
-                node.isGone ? 0 : UInt16(clamping: Int(first) + node.slot)
-            }
+            let ports = self.basePorts.nodePorts(slot: node.slot)
             return Node(
                 id: NodeID(UInt16(id)),
                 name: name,
                 region: RegionID(UInt8(node.rank)),
                 zone: membership.zone(of: node),
-                clientPort: port(self.basePorts.clients),
-                peerPort: port(self.basePorts.peers),
+                clientPort: node.isGone ? 0 : ports.client,
+                peerPort: node.isGone ? 0 : ports.peer,
                 clock: self.node(named: name)?.clock ?? known[node.rank]?.clock ?? .exact,
                 host: self.node(named: name)?.host,
-                agentPort: port(self.basePorts.agents)
+                agentPort: node.isGone ? 0 : ports.agent
             )
         }
         numbered.regions = membership.regionNames.enumerated().map { rank, name in

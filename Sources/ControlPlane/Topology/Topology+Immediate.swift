@@ -1,9 +1,6 @@
 public import Primitives
 
 extension Topology {
-    /// The partitions that a new table starts with; its stream has one open shard for each.
-    public var partitionsPerNewTable: Int { self.tables.isImmediate ? 1 : self.partitionsPerTable }
-
     /// How far `LatestRestorableDateTime` is behind the present.
     ///
     /// A cluster that omits AWS's replication lag, or its delays inside a region, omits this too.

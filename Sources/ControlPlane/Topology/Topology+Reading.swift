@@ -3,7 +3,7 @@ public import Primitives
 public import YAML
 
 extension Topology {
-    static let keys = [
+    public static let keys = [
         "name", "regions", "replication-factor", "partitions-per-table", "durability", "stamps",
         "network", "replication", "clocks", "ports", "default-region", "control-plane-delay",
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
@@ -132,7 +132,7 @@ extension TopologyReader {
             regions: [],
             nodes: [],
             replicationFactor: factor,
-            partitionsPerTable: partitions ?? 4,
+            fixedPartitionCount: partitions,
             durability: durability ?? .disk,
             // One host can lose power while the others keep relying on its acknowledgements.
             temporaryDurability: durability ?? (hosts.isEmpty ? .process : .disk),
@@ -219,17 +219,18 @@ extension Topology {
             for index in 0..<draft.nodeCount {
                 let number = self.nodes.count
                 let name = draft.nodeName(index)
+                let nodePorts = self.basePorts.nodePorts(slot: number)
                 self.nodes.append(
                     Node(
                         id: NodeID(UInt16(number)),
                         name: name,
                         region: region,
                         zone: draft.zone(ofNode: index),
-                        clientPort: UInt16(ports.basePort(for: "nodes") + number),
-                        peerPort: UInt16(ports.basePort(for: "peers") + number),
+                        clientPort: nodePorts.client,
+                        peerPort: nodePorts.peer,
                         clock: clocks[name] ?? .exact,
                         host: hosts[name],
-                        agentPort: UInt16(clamping: ports.basePort(for: "agents") + number)
+                        agentPort: nodePorts.agent
                     )
                 )
             }

@@ -72,15 +72,6 @@ public struct Topology: Equatable, Sendable {
         public var isGone: Bool { self.port == 0 }
     }
 
-    /// The first port of each port range.
-    struct BasePorts: Equatable, Sendable {
-        var regions: UInt16
-        var clients: UInt16
-        var peers: UInt16
-        var dax: UInt16
-        var agents: UInt16
-    }
-
     /// One replica node process.
     public struct Node: Equatable, Sendable {
         public var id: NodeID
@@ -109,8 +100,10 @@ public struct Topology: Equatable, Sendable {
     public internal(set) var regions: [Region]
     /// The nodes, indexed by id.
     public internal(set) var nodes: [Node]
+    /// The most replicas that a partition has in one region.
     public internal(set) var replicationFactor: Int
-    public internal(set) var partitionsPerTable: Int
+    /// The file's partition count; nil if ``partitionsPerNewTable`` follows the nodes.
+    var fixedPartitionCount: Int?
     /// The durability of a cluster that keeps its data.
     public internal(set) var durability: Durability
     /// The durability of a temporary or simulated cluster, which has another default.
@@ -202,12 +195,14 @@ public struct Topology: Equatable, Sendable {
 
     /// The hash ring of a region with all its nodes.
     public func hashRing(of region: RegionID) -> HashRing {
-        HashRing(
-            self.region(region).nodes.map { id in
-                let node = self.node(id)
-                return RingMember(node: id, name: node.name, zone: node.zone)
-            }
-        )
+        HashRing(self.ringMembers(of: region))
+    }
+
+    func ringMembers(of region: RegionID) -> [RingMember] {
+        self.region(region).nodes.map { id in
+            let node = self.node(id)
+            return RingMember(node: id, name: node.name, zone: node.zone)
+        }
     }
 
     /// The nodes of a region, each with its part of the ring in millionths.

@@ -28,6 +28,8 @@ public enum CapacitySetting: Hashable, Sendable {
         switch self {
         case .off: "off (no throttling)"
         case .enforced(.real): "real (DynamoDB's limits)"
+        case .enforced(let scale) where scale.isSample:
+            "DynamoDB's limits, for a sample of production's requests"
         case .enforced: "\(self.text) of DynamoDB's limits"
         }
     }

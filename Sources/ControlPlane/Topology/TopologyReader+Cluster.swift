@@ -199,23 +199,7 @@ extension TopologyReader {
 
     mutating func readReplicationFactor(_ node: YAMLNode?) -> Int {
         let range = 1...TopologyLimits.replicationFactorMax
-        var factor = 3
-        if let node {
-            guard let value = self.readInteger(node, of: "replication-factor", in: range) else {
-                return factor
-            }
-            factor = value
-        }
-        for region in self.regions where region.nodeCount < factor {
-            let source = node == nil ? " (the default)" : ""
-            let nodes = region.nodeCount == 1 ? "1 node" : "\(region.nodeCount) nodes"
-            self.reportError(
-                line: node?.line ?? region.line,
-                "replication-factor is \(factor)\(source) and region '\(region.name)' has "
-                    + "\(nodes); expected at most the node count of the smallest region"
-            )
-        }
-        return factor
+        return self.readInteger(node, of: "replication-factor", in: range) ?? 3
     }
 
     // MARK: Clocks

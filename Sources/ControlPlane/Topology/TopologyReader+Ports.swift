@@ -47,8 +47,23 @@ struct ParsedPortRanges {
 
     func basePort(for key: String) -> Int { self.ranges.first { $0.key == key }?.first ?? 0 }
 
-    var basePorts: Topology.BasePorts {
-        Topology.BasePorts(
+    /// The ports in use, where the nodes that do not fit their two ranges have a third.
+    var usedRanges: [PortRange] {
+        let ports = self.basePorts
+        var used: [PortRange] = []
+        for var range in self.ranges where range.count > 0 {
+            let excess = range.count - ports.slotsInRanges
+            if excess > 0, range.key == "nodes" || range.key == "peers" { range.count -= excess }
+            used.append(range)
+            guard excess > 0, range.key == "nodes" else { continue }
+            (range.first, range.count) = (ports.firstOverflowPort, 2 * excess)
+            used.append(range)
+        }
+        return used
+    }
+
+    var basePorts: BasePorts {
+        BasePorts(
             regions: UInt16(self.basePort(for: "regions")),
             clients: UInt16(self.basePort(for: "nodes")),
             peers: UInt16(self.basePort(for: "peers")),
@@ -83,7 +98,7 @@ extension TopologyReader {
                 draft.ranges[index].line = value?.line
             }
         }
-        self.checkPortRanges(draft.ranges.filter { $0.count > 0 }, line: node?.line ?? line)
+        self.checkPortRanges(draft.usedRanges, line: node?.line ?? line)
         return draft
     }
 

@@ -177,7 +177,7 @@ public struct Node {
         self.context.turn.settings.expiryPeriod = updated.expiryPeriod
         self.context.turn.settings.expiresInAnyRegion = updated.expiresInAnyRegion
         self.context.turn.settings.distances = updated.distances
-        self.context.turn.settings.tracedTable = updated.tracedTable
+        self.context.turn.settings.tracesWrites = updated.tracesWrites
         self.context.turn.settings.timestampLagMax = updated.timeScale.timestampLagMax
         // The byte limit is omitted because each replica's share is recomputed periodically.
         self.context.turn.settings.shardLimits.ageMax = updated.shardLimits.ageMax
@@ -214,7 +214,7 @@ extension RaftGroupSettings {
         self.shardLimits = settings.shardLimits
         self.recordsSweeps = settings.recordsSweeps
         self.recordsApplies = settings.recordsApplies
-        self.tracedTable = settings.tracedTable
+        self.tracesWrites = settings.tracesWrites
         self.bug = settings.bug
     }
 }

@@ -55,6 +55,20 @@ struct NodeContext {
             // The next reconciliation retries the change, so do not add it to a long queue.
             return false
         }
+        if case .createTable(let table) = command, self.settings.spreadsNewTables {
+            let nextIndex = group.logBounds.last.index.value + 1
+            for filler in self.catalog.padding(before: table, nextIndex: nextIndex) {
+                guard self.propose(filler, .internalChange, in: group) else { return false }
+            }
+        }
+        return self.propose(command, waiter, in: group)
+    }
+
+    private mutating func propose(
+        _ command: CatalogCommand,
+        _ waiter: CatalogChangeRequester,
+        in group: CatalogReplica
+    ) -> Bool {
         let ticket = self.registerPendingResponse(.catalog(waiter))
         do throws(ProposalError) {
             try group.proposeCommand(command.encoded, ticket: ticket, &self.turn)

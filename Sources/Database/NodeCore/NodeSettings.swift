@@ -15,13 +15,17 @@ public struct NodeSettings: Sendable {
     public var replicationFactor: Int
     /// The initial partition count of new tables.
     public var partitionsPerTable: Int
+    /// Whether a new table or replica gets an ID with which every node holds a part of it.
+    ///
+    /// Only simulations turn it off.
+    public var spreadsNewTables = true
     public var usesHybridClock: Bool
     /// Seeds the node's generators (election stagger, choice of peers).
     public var seed: UInt64
     /// Whether every version that a partition applies leaves an ``AppliedWriteRecord``.
     public var recordsApplies = false
-    /// The table whose leaders keep ``AppliedWriteRecord``s, even without ``recordsApplies``.
-    public var tracedTable: String?
+    /// Whether leaders keep brief ``AppliedWriteRecord``s, even without ``recordsApplies``.
+    public var tracesWrites = false
     /// Whether every deletion by a sweep leaves a ``TTLDeletionRecord``.
     public var recordsSweeps = false
     /// Whether requests that wait for a log entry produce ``CommitWaitEvent``s.

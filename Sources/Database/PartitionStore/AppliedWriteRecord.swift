@@ -39,6 +39,10 @@ public struct AppliedWriteRecord: Equatable, Sendable {
     public var previousTimestamp: HybridTimestamp?
     /// The version's ``ItemRecord/hash``, or zero if it was rejected.
     public var hash: UInt64 = 0
+    /// When a leader proposed a client's write; nil if the version came from another region.
+    public var proposedAt: Instant?
+    /// Whether a client's write lost at once to a stored version with a later timestamp.
+    public var isLocalLoss = false
 }
 
 /// Produces a partition's ``AppliedWriteRecord``s and checks that no version replaces a newer one.
@@ -46,6 +50,8 @@ struct AppliedWriteRecorder: Sendable {
     let initialPartitions: ClosedRange<PartitionID>
     /// Whether timestamps are hybrid, so that those of local writes must increase along the log.
     let isHybrid: Bool
+    /// Whether the records omit what takes a lookup: `write`, `previousTimestamp` and the check.
+    var isBrief = false
     private var newest = HybridTimestamp.zero
     private(set) var records: [AppliedWriteRecord] = []
     private(set) var violations: [String] = []
@@ -114,6 +120,7 @@ struct AppliedWriteRecorder: Sendable {
             for key in keys { self.uncommitted[key] = .some(nil) }
         case .localLoss(let conflict):
             self.recordLosingWrite(conflict, in: partition, at: index)
+            self.records[self.records.count - 1].isLocalLoss = true
         case .inherited(let command):
             self.newest = max(self.newest, partition.newestTimestamp)
             for entry in command.entries {
@@ -144,6 +151,7 @@ struct AppliedWriteRecorder: Sendable {
             at: index,
             store
         )
+        self.records[self.records.count - 1].proposedAt = write.committedAt
     }
 
     private mutating func recordVersion(
@@ -154,14 +162,13 @@ struct AppliedWriteRecorder: Sendable {
         at index: UInt64,
         _ store: any Store
     ) {
-        let against: HybridTimestamp?
-        if let timestamp = self.uncommitted[key] {
-            against = timestamp
-        } else {
-            against = (try? partition.readStoredRecord(key, from: store))??.timestamp
+        var against: HybridTimestamp?
+        if !self.isBrief {
+            against =
+                self.uncommitted.updateValue(isRemoval ? nil : record.timestamp, forKey: key)
+                ?? (try? partition.readStoredRecord(key, from: store))??.timestamp
         }
         self.newest = max(self.newest, record.timestamp)
-        self.uncommitted[key] = .some(isRemoval ? nil : record.timestamp)
         if let against, record.timestamp <= against {
             let text = "a version of \(record.timestamp.brief) replaces one of \(against.brief)"
             self.recordInvariantViolation(text, in: partition, at: index)
@@ -174,7 +181,7 @@ struct AppliedWriteRecorder: Sendable {
                 initialPartition: self.initialPartition(of: key.bytes),
                 index: partition.streams.offset + index,
                 key: key.bytes,
-                write: record.item?.writeID,
+                write: self.isBrief ? nil : record.item?.writeID,
                 isDelete: record.isTombstone,
                 timestamp: record.timestamp,
                 decision: .applied,
@@ -248,6 +255,14 @@ extension Partition {
             isHybrid: isHybrid,
             newest: self.newestTimestamp
         )
+    }
+
+    /// Keeps a brief ``AppliedWriteRecord`` of every version applied from now on.
+    ///
+    /// That costs so little that every leader can do it all the time.
+    public mutating func startTracingWrites() {
+        self.startRecordingWrites(initialPartitions: self.id...self.id, isHybrid: false)
+        self.recorder?.isBrief = true
     }
 
     /// Stops the recording, and drops the records that were not taken.

@@ -46,10 +46,14 @@ extension Partition {
         case .write, .indexedWrite, .streamedWrite:
             let write = try PartitionCommand.decodePayload(payload, WriteCommand.decode)
             try self.applyWrite(write, at: index, store)
+            if self.recorder != nil { self.recordAppliedCommand(.write(write), at: index, store) }
             applied = ApplyResult(change: (write.totals, write.committedAt))
         case .remoteBatch, .indexedRemoteBatch, .streamedRemoteBatch:
             let batch = try PartitionCommand.decodePayload(payload, RemoteBatchCommand.decode)
             try self.applyRemoteBatch(batch, to: store)
+            if self.recorder != nil {
+                self.recordAppliedCommand(.remoteBatch(batch), at: index, store)
+            }
             let inbound = ApplyResult.RemoteBatchInfo(
                 source: batch.source,
                 ordinal: batch.ordinal,
@@ -67,7 +71,6 @@ extension Partition {
         self.appliedIndex = index
         self.dirty.insert(.core)
         self.appliedThisTurn.append((index, payload))
-        if self.recorder != nil { try self.recordAppliedCommand(payload, at: index, store) }
         return applied
     }
 
@@ -77,7 +80,8 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> ApplyResult {
         var applied = ApplyResult()
-        switch try PartitionCommand(payload) {
+        let decoded = try PartitionCommand(payload)
+        switch decoded {
         case .write, .remoteBatch: preconditionFailure("the caller applies writes and batches")
         case .cursorMoved(let cursor):
             self.setOutboundCursor(cursor)
@@ -113,15 +117,15 @@ extension Partition {
             self.dirty.insert(.archiving)
         case .sharedLog(let command): self.applySharedLogCommand(command, to: store)
         }
+        if self.recorder != nil { self.recordAppliedCommand(decoded, at: index, store) }
         return applied
     }
 
-    private mutating func recordAppliedCommand(
-        _ payload: [UInt8],
+    @inline(never) private mutating func recordAppliedCommand(
+        _ command: PartitionCommand,
         at index: UInt64,
         _ store: any Store
-    ) throws(StoreError) {
-        let command = try PartitionCommand(payload)
+    ) {
         // Move the recorder out, so that it can read `self` while it mutates.
         guard var recorder = self.recorder.take() else { return }
         recorder.recordCommand(command, in: self, at: index, store: store)

@@ -56,12 +56,12 @@ public struct RingChangeImpact: Equatable, Sendable {
     }
 
     /// The fixed-point share that stands for one replica of every group.
-    private static let fullShare = 1_000_000_000
+    static let fullShare = 1_000_000_000
 
     /// Returns the most even node shares that zones allow.
     ///
     /// Each zone holds at most one replica if there are enough zones, and otherwise at least one.
-    private static func idealReplicaSharePerNode(_ ring: HashRing, copies: Int) -> [NodeID: Int] {
+    static func idealReplicaSharePerNode(_ ring: HashRing, copies: Int) -> [NodeID: Int] {
         let copies = min(copies, ring.members.count)
         var zones = Array(Dictionary(grouping: ring.members, by: \.zone).values)
         let isCeiling = zones.count >= copies

@@ -38,7 +38,7 @@ extension PartitionReplica {
     /// diverge.
     func applyEntriesToItems(_ entries: [Entry], _ turn: inout EventLoopContext) {
         if self.feed.needsEntries { self.feed.cacheEntries(entries) }
-        let isTraced = turn.settings.tracedTable != nil && self.startTracing(turn.settings)
+        let isTraced = turn.settings.tracesWrites && self.startTracing(turn.settings)
         defer { if isTraced { self.partition.stopRecordingWrites() } }
         for entry in entries {
             if self.entryBytes == 0 { self.entryBytes = entry.size }
@@ -66,17 +66,15 @@ extension PartitionReplica {
         if !records.isEmpty { turn.applied += records }
     }
 
-    /// Starts to record if this replica leads a partition of the traced table.
+    /// Starts to record if this replica leads a partition of a table.
     ///
     /// A leader applies each entry before it tells a follower that the entry is committed, so the
     /// leaders' records cover every version. Returns whether the caller must stop the recording.
     @inline(never) private func startTracing(_ settings: borrowing RaftGroupSettings) -> Bool {
         guard !settings.recordsApplies, self.raft.isLeader,
-            self.partition.descriptor.entriesOf == nil,
-            self.partition.descriptor.name == settings.tracedTable
+            self.partition.descriptor.entriesOf == nil
         else { return false }
-        let id = self.partition.id
-        self.partition.startRecordingWrites(initialPartitions: id...id, isHybrid: false)
+        self.partition.startTracingWrites()
         return true
     }
 

@@ -18,9 +18,12 @@ public struct TTLSweepRequest: Equatable, Sendable {
     public var id: UInt64
     /// Whether to delete the items that another region would delete first, too.
     public var includesOtherRegions: Bool
+    /// Items that expire within this time are deleted too, as if that time had passed.
+    public var secondsAhead: UInt32
 
-    public init(id: UInt64, includesOtherRegions: Bool) {
+    public init(id: UInt64, includesOtherRegions: Bool, secondsAhead: UInt32 = 0) {
         (self.id, self.includesOtherRegions) = (id, includesOtherRegions)
+        self.secondsAhead = secondsAhead
     }
 }
 
@@ -65,7 +68,7 @@ extension PartitionReplica {
             return false
         }
         let grace = Self.expiryGrace(turn.settings)
-        var expiry = self.makeExpiryRule(attribute, grace: grace, &turn)
+        var expiry = self.makeExpiryRule(attribute, at: turn.wall.epochSecond, grace: grace, &turn)
         if keepsRecentWrites {
             let now = turn.clocks.writeTime.nanoseconds
             expiry.writtenUntil = max(
@@ -96,7 +99,8 @@ extension PartitionReplica {
         if let begun = self.requestedTTLSweep, begun.id == request.id { sweep = begun }
         guard sweep.lastEntry == nil else { return false }
         let grace = request.includesOtherRegions ? 0 : Self.expiryGrace(turn.settings)
-        let expiry = self.makeExpiryRule(attribute, grace: grace, &turn)
+        let second = turn.wall.epochSecond + Int(request.secondsAhead)
+        let expiry = self.makeExpiryRule(attribute, at: second, grace: grace, &turn)
         let countBefore = turn.expiredCount
         if self.deleteExpiredSlice(after: &sweep.after, expiry: expiry, grace: grace, &turn) {
             sweep.lastEntry = self.lastProposed
@@ -118,10 +122,13 @@ extension PartitionReplica {
         Int(2 * settings.expiryPeriod / 1_000_000_000 + 30)
     }
 
-    private func makeExpiryRule(_ attribute: [UInt8], grace: Int, _ turn: inout EventLoopContext)
-        -> ExpiryRule
-    {
-        var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: grace)
+    private func makeExpiryRule(
+        _ attribute: [UInt8],
+        at second: Int,
+        grace: Int,
+        _ turn: inout EventLoopContext
+    ) -> ExpiryRule {
+        var expiry = ExpiryRule(attribute: attribute, now: second, grace: grace)
         if turn.settings.expiresInAnyRegion {
             let regions = Set(self.subscribers.regions.map(\.region) + [turn.settings.region])
             expiry.deletingRegions = regions.sorted()

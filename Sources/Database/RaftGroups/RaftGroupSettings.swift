@@ -35,8 +35,8 @@ public struct RaftGroupSettings: Sendable {
     public var recordsSweeps = false
     /// Whether all replicas keep an ``AppliedWriteRecord`` of every version that they apply.
     public var recordsApplies = false
-    /// The table whose leaders keep those records, even without ``recordsApplies``.
-    public var tracedTable: String?
+    /// Whether leaders keep brief records, even without ``recordsApplies``.
+    public var tracesWrites = false
     /// The injected bug; only simulations set it.
     public var bug: InjectedBug?
 

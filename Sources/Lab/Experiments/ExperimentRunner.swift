@@ -178,7 +178,10 @@ public struct ExperimentRunner {
         try? SavedScenario(scenario: series.run.makeScenario(seed: seed)).write(
             to: directory.scenario
         )
-        guard reports[worst].verdict == .failed, !reports[worst].isInterrupted, self.options.shrinks
+        // An overload needs all its requests, so it has no smaller scenario.
+        guard reports[worst].verdict == .failed, !reports[worst].isInterrupted,
+            self.options.shrinks,
+            !self.plan.modelsLoad
         else { return reports }
         self.progress.log("shrinking seed \(seed)")
         guard let scenario = series.shrinkFailingScenario(seed: seed) else { return reports }

@@ -1,7 +1,7 @@
 import CommandKit
 public import EventLoop
 public import Primitives
-import RunReports
+public import RunReports
 import ServiceRouting
 
 /// One customer whose calls the caller orders, and sends to copies of its own choice.
@@ -28,9 +28,14 @@ public struct JourneyCustomer: Sendable {
     private static let shownBodyLengthMax = 40
 
     public init(_ settings: JourneySettings, number: Int, shared: Int) {
-        self.steps = settings.steps
+        self.steps = settings.allSteps
         self.session = JourneySession(number: number, shared: shared)
         self.builtInValues = self.session.values
+    }
+
+    /// Takes the values that another customer has saved, but not its cookies.
+    public mutating func adoptValues(of other: JourneyCustomer) {
+        self.session.values.merge(other.session.values) { $1 }
     }
 
     /// Returns the path of a step; nil if the customer lacks a value that the step needs.
@@ -81,8 +86,10 @@ extension JourneySettings {
         public var ignored, unordered: [String]
     }
 
+    /// The steps of the journey, and then those of the others.
     public var outline: [StepOutline] {
-        zip(self.steps, self.stepNames).map { step, name in
+        let names = self.stepNames + self.others.flatMap { $0.steps.map(\.name) }
+        return zip(self.allSteps, names).map { step, name in
             StepOutline(
                 name: name,
                 isSafe: ["GET", "HEAD", "OPTIONS"].contains(step.method),
@@ -94,6 +101,19 @@ extension JourneySettings {
                 stalenessMax: step.stalenessMax,
                 ignored: step.ignored,
                 unordered: step.unordered
+            )
+        }
+    }
+
+    /// The others, whose steps are indexes of ``outline``.
+    public var otherProfiles: [JourneyProfile.Other] {
+        var end = self.steps.count
+        return self.others.map { other in
+            end += other.steps.count
+            return JourneyProfile.Other(
+                name: other.name,
+                steps: end - other.steps.count..<end,
+                earliestPosition: other.earliestPosition
             )
         }
     }

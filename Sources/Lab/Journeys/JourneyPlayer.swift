@@ -1,6 +1,7 @@
 public import CommandKit
 public import EventLoop
 import ExperimentMetrics
+public import Overload
 public import Primitives
 public import RunReports
 public import ServiceRouting
@@ -27,13 +28,16 @@ public import ServiceRouting
     /// The calls of the journeys that a report may show, by their numbers.
     public private(set) var traces: [Int: RunReport.Journeys.Trace] = [:]
     public let recheck: JourneyRecheck
+    public var schedule: ArrivalSchedule
 
     private let settings: JourneySettings
     private let router: ServiceRouter
     private let loop: EventLoop
     private let hasFaultBegun: () -> Bool
+    private let others: OthersPlayer
     private var rules: [JourneyRule]
     private var schedules: [StalenessSchedule]
+    private var budget: RetryBudget?
     private var origin: Nanoseconds = 0
     private var isStopped = false
     private var inFlight = 0
@@ -46,6 +50,7 @@ public import ServiceRouting
     private var unplayed = 0
 
     private static let similarTracesMax = 1_000, tracesMax = 20_000
+    private static let othersSharedOffset = 100_000_000
 
     /// Creates a player whose numbers start after `numberBase`.
     public init(
@@ -64,6 +69,9 @@ public import ServiceRouting
         self.rules = zip(settings.steps, settings.stepNames).map { $0.makeRule(named: $1) }
         self.schedules = self.rules.map(StalenessSchedule.init)
         self.recheck = JourneyRecheck(router: router, on: loop)
+        self.others = OthersPlayer(settings, router: router, on: loop)
+        self.schedule = ArrivalSchedule(rate: settings.rate)
+        self.budget = settings.retryBudget.map { RetryBudget(share: $0, rate: settings.rate) }
         self.summary.steps = settings.stepNames
         self.summary.rate = settings.rate
         router.setJourneyRules(self.rules)
@@ -74,6 +82,9 @@ public import ServiceRouting
         guard self.summary.started > 0 else { return nil }
         if self.unplayed > 0 {
             return "Atoll could not play \(self.unplayed) journeys on time; lower the rate"
+        }
+        if let name = self.others.unsuccessful {
+            return "the calls of \(name) never succeeded, at any point of the journey"
         }
         return self.summary.steps.dropFirst(self.furthestStep + 1).first.map {
             "no journey reached \($0); if an earlier step needs time, "
@@ -109,6 +120,7 @@ public import ServiceRouting
     public func start(origin: Nanoseconds) {
         self.origin = origin
         MainLoop.startTask { await self.runSchedule() }
+        if self.settings.hasOthers { MainLoop.startTask { await self.runOthers() } }
     }
 
     /// Starts no more journeys, and waits for those in flight.
@@ -118,13 +130,14 @@ public import ServiceRouting
     }
 
     private func runSchedule() async {
-        let (start, count) = (self.loop.now, self.router.locations.count)
-        let isContested = self.settings.isContested
+        let (count, isContested) = (self.router.locations.count, self.settings.isContested)
+        var (arrival, due) = (self.loop.now, self.loop.now)
         for slot in 0... {
             let (round, location) = slot.quotientAndRemainder(dividingBy: count)
-            let position = UInt64(isContested ? slot - location : slot)
-            let due = start + .seconds(position) / UInt64(self.settings.rate)
+            // Rivals start together.
+            if !isContested || location == 0 { due = arrival }
             await self.sleep(until: due)
+            arrival = self.schedule.arrival(after: arrival)
             guard !self.isStopped else { return }
             if location == 0 { self.lastShared += 1 }
             // After a stall of this process, a burst of overdue journeys would measure nothing.
@@ -141,6 +154,21 @@ public import ServiceRouting
                 await self.play(journey)
                 self.inFlight -= 1
             }
+        }
+    }
+
+    private func runOthers() async {
+        while !self.isStopped {
+            self.lastNumber += 1
+            // Far from the values of the rivals, whose contests these journeys must not enter.
+            let shared = self.lastNumber + Self.othersSharedOffset
+            let session = JourneySession(number: self.lastNumber, shared: shared)
+            self.inFlight += 1
+            MainLoop.startTask {
+                await self.others.playRound(as: session)
+                self.inFlight -= 1
+            }
+            await self.sleep(until: self.loop.now + OthersPlayer.interval)
         }
     }
 
@@ -190,8 +218,12 @@ public import ServiceRouting
             call.region = call.region ?? routed?.region
             journey.trace.calls.append(call)
             place.attempt += 1
-            if call.result == .error, place.attempt <= step.retries {
-                await self.loop.sleep(milliseconds: JourneyStep.retryPause(after: place.attempt))
+            if call.result != .error { self.budget?.recordSuccess() }
+            if call.result == .error, place.attempt <= step.retries,
+                self.budget?.spendRetry() ?? true
+            {
+                let pause = CustomerBackoff.pause(afterAttempts: place.attempt)
+                await self.loop.sleep(milliseconds: pause / .milliseconds(1))
                 continue
             }
             if step.isRechecked {
@@ -229,7 +261,7 @@ public import ServiceRouting
             }
             guard isLimited || !self.isStopped else { return }
             age = self.loop.now - journey.confirmedAt
-            let call = await self.send(place, of: &journey)
+            let call = await self.send(place, of: &journey, isMeasurement: true)
             _ = self.router.takeCall(place)
             place.attempt += 1
             guard call.result != .error else { continue }
@@ -246,12 +278,16 @@ public import ServiceRouting
         }
     }
 
-    private func send(_ place: RoutedCall.JourneyStep, of journey: inout Journey) async -> Call {
+    private func send(
+        _ place: RoutedCall.JourneyStep,
+        of journey: inout Journey,
+        isMeasurement: Bool = false
+    ) async -> Call {
         let start = self.loop.now
         var call = await self.settings.steps[place.step].call(
             port: journey.port,
             session: &journey.session,
-            tag: JourneyTag(place, round: journey.round),
+            tag: JourneyTag(place, round: journey.round, isMeasurement: isMeasurement),
             on: self.loop
         )
         call.at = Double((start - self.origin) / 1_000) / 1e6

@@ -24,7 +24,8 @@ import ServiceRouting
         var (session, calls) = (session, [RunReport.Journeys.Call]())
         for (index, step) in self.steps.enumerated() {
             await self.loop.sleep(milliseconds: step.pause / .milliseconds(1))
-            let tag = JourneyTag(.init(journey: session.number, step: index), round: 0)
+            let place = RoutedCall.JourneyStep(journey: session.number, step: index)
+            let tag = JourneyTag(place, round: 0, isMeasurement: true)
             let deadline = self.loop.now + max(JourneyRecheck.settlingTime, step.stalenessMax ?? 0)
             var call = await step.call(port: self.port, session: &session, tag: tag, on: self.loop)
             while step.readsConfirmedData, call.result == .mismatch, self.loop.now < deadline {

@@ -1,25 +1,41 @@
 import JSON
+import Overload
 import Primitives
 public import Redaction
 import ServiceRouting
 public import Topology
 public import YAML
 
-/// The keys `journey` and `rate` of an experiment's customers.
+/// The keys `journey`, `others` and `rate` of an experiment's customers.
 public struct JourneySettings: Sendable {
     var steps: [JourneyStep] = []
+    var others: [OtherCaller] = []
     /// The new journeys per second, from all locations together.
     public fileprivate(set) var rate = 10
+    /// The retries that each successful call earns; nil for no limit.
+    public fileprivate(set) var retryBudget: Double?
 
-    fileprivate static let stepsMax = 20
+    static let stepsMax = 20
     fileprivate static let rateMax = 500
     fileprivate static let inFlightMax: UInt64 = 2_000
 
     fileprivate static let claimsBytesMax = 4_096
-    fileprivate static let retriesMax = 10
     fileprivate static let stalenessMax: Nanoseconds = .seconds(600)
 
+    /// The highest rate, at which the journeys in flight stay within their limit.
+    public var highestRate: Int {
+        let duration = self.steps.reduce(0) { time, step in
+            (0..<step.retries).reduce(time + step.pause + step.timeout) {
+                $0 + step.timeout + CustomerBackoff.pause(afterAttempts: $1 + 1)
+            }
+        }
+        return min(Self.rateMax, Int(.seconds(Self.inFlightMax) / max(1, duration)))
+    }
+
     public var hasRecheck: Bool { self.steps.contains(where: \.isRechecked) }
+    public var hasOthers: Bool { !self.others.isEmpty }
+    /// The steps of the journey, and then those of the others.
+    var allSteps: [JourneyStep] { self.steps + self.others.flatMap(\.steps) }
     /// The names of the steps, numbered where they repeat.
     public var stepNames: [String] {
         self.steps.enumerated().map { index, step in
@@ -33,15 +49,21 @@ public struct JourneySettings: Sendable {
 
     /// The headers of all steps, with their placeholders.
     public var headers: [(name: String, value: String)] {
-        self.steps.flatMap(\.headers).map { ($0.name, $0.value.source) }
+        self.allSteps.flatMap(\.headers).map { ($0.name, $0.value.source) }
     }
 
     /// Keeps the run's withheld values, and the saved values that headers send, out of the calls.
     public mutating func withhold(_ redactor: Redactor) {
-        let sent = Set(self.steps.flatMap(\.headers).flatMap { $0.value.names })
-        for index in self.steps.indices {
-            self.steps[index].redactor = redactor
-            self.steps[index].withheldNames = sent.subtracting(JourneySession.builtInNames)
+        let sent = Set(self.allSteps.flatMap(\.headers).flatMap { $0.value.names })
+        let withholding = { (step: JourneyStep) in
+            var step = step
+            step.redactor = redactor
+            step.withheldNames = sent.subtracting(JourneySession.builtInNames)
+            return step
+        }
+        self.steps = self.steps.map(withholding)
+        for index in self.others.indices {
+            self.others[index].steps = self.others[index].steps.map(withholding)
         }
     }
 }
@@ -58,6 +80,12 @@ extension YAMLConfigReader {
         guard let list = customers?["journey"] else {
             if let rate = customers?["rate"] {
                 self.reportError(line: rate.line, "rate counts journeys; add a journey")
+            }
+            if let others = customers?["others"] {
+                self.reportError(line: others.line, "others call beside a journey; add one")
+            }
+            if let budget = customers?["retry-budget"] {
+                self.reportError(line: budget.line, "retry-budget needs a journey with retries")
             }
             return nil
         }
@@ -79,27 +107,17 @@ extension YAMLConfigReader {
             ) {
                 CallRules.parseRate($0).flatMap { rates.contains($0) ? $0 : nil }
             } ?? journey.rate
-        for node in list.elements {
-            guard let step = self.readStep(node) else { return nil }
-            self.check(step, after: journey.steps, line: node.line)
-            if let claims = node["claims"], !reachesFunctions(step.path.source) {
-                self.reportError(
-                    line: claims.line,
-                    "claims reach only a service with a template or a handler; "
-                        + "send this service its token under headers"
-                )
-            }
-            journey.steps.append(step)
+        guard let steps = self.readSteps(list, after: [], reachesFunctions: reachesFunctions) else {
+            return nil
         }
+        journey.steps = steps
+        journey.others =
+            self.readOthers(customers?["others"], beside: steps, reachesFunctions: reachesFunctions)
         if journey.isContested, locations < 2 {
             self.reportError(line: list.line, "{shared} needs two locations; add regions: all")
         }
-        let duration = journey.steps.reduce(0) { time, step in
-            (0..<step.retries).reduce(time + step.pause + step.timeout) {
-                $0 + step.timeout + .milliseconds(JourneyStep.retryPause(after: $1 + 1))
-            }
-        }
-        if UInt64(journey.rate) * duration / .seconds(1) > JourneySettings.inFlightMax {
+        journey.retryBudget = self.readRetryBudget(customers?["retry-budget"])
+        if journey.rate > journey.highestRate {
             self.reportError(
                 line: list.line,
                 "over \(JourneySettings.inFlightMax) journeys could be in flight; "
@@ -107,6 +125,28 @@ extension YAMLConfigReader {
             )
         }
         return journey
+    }
+
+    /// Reads a list of steps, which may use the values that the steps `earlier` save.
+    mutating func readSteps(
+        _ list: YAMLNode,
+        after earlier: [JourneyStep],
+        reachesFunctions: (String) -> Bool
+    ) -> [JourneyStep]? {
+        var steps: [JourneyStep] = []
+        for node in list.elements {
+            guard let step = self.readStep(node) else { return nil }
+            self.check(step, after: earlier + steps, line: node.line)
+            if let claims = node["claims"], !reachesFunctions(step.path.source) {
+                self.reportError(
+                    line: claims.line,
+                    "claims reach only a service with a template or a handler; "
+                        + "send this service its token under headers"
+                )
+            }
+            steps.append(step)
+        }
+        return steps
     }
 
     private mutating func check(_ step: JourneyStep, after earlier: [JourneyStep], line: Int) {
@@ -179,7 +219,7 @@ extension YAMLConfigReader {
         if step.timeout == 0 { self.reportError(line: node.line, "timeout must be above 0s") }
         step.pause = self.readDuration(fields["after"], of: "after", max: .seconds(60)) ?? 0
         step.retries =
-            self.readInteger(fields["retries"], of: "retries", in: 0...JourneySettings.retriesMax)
+            self.readInteger(fields["retries"], of: "retries", in: 0...CustomerBackoff.retriesMax)
             ?? 0
         self.readStaleness(fields, into: &step)
         step.ignored = self.readPatterns(fields["ignore"], of: "ignore")

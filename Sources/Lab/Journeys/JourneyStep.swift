@@ -89,9 +89,6 @@ struct JourneyStep: Sendable {
         return rule
     }
 
-    /// Returns the milliseconds before a retry: 250 after the first try, doubling up to 4 s.
-    static func retryPause(after tries: Int) -> UInt64 { 250 << UInt64(min(tries - 1, 4)) }
-
     /// Returns the path and the query of the call.
     ///
     /// A path that starts with a saved value takes that value as a URL, without its host.

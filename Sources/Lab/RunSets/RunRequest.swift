@@ -11,6 +11,8 @@ public struct RunRequest: Equatable, Sendable {
     var shownArguments: [String]
     /// The time after which the run counts as hung; nil for the timeout of its set.
     public var timeout: Nanoseconds?
+    /// Whether the run yields the processors to the others, because its clock waits for it.
+    var isBackground = false
 
     public init(key: String, arguments: [String], timeout: Nanoseconds? = nil) {
         (self.key, self.arguments, self.timeout) = (key, arguments, timeout)

@@ -20,6 +20,8 @@ public struct RunSetPlan {
         var inapplicableReason: String?
         /// The time at which the last step ends.
         var duration: Nanoseconds = 0
+        /// Whether the run skips the waiting beside one that keeps real time.
+        var isBackground = false
 
         var isLong: Bool { self.duration >= .seconds(60) }
     }
@@ -28,11 +30,14 @@ public struct RunSetPlan {
     public let base: ExperimentPlan
     let varied: [VariedSetting]
     private(set) var rows: [Row] = []
+    /// The experiment without a scenario, if this is the plan of `atoll test`.
+    public private(set) var tested: ExperimentPlan?
     /// The reason that the runs cannot go side by side, if there is one.
     private(set) var concurrencyObstacle: String?
 
     static let runsMax = 2_000
     static let noFault = ScenarioCatalog.standardNames[0]
+    private static let allOrders = "all-orders", ownSteps = "own-steps"
     /// The settings that have an option of their own, unless the experiment declares their names.
     public static let optionSettings = ["replication", "capacity", "consistency"]
 
@@ -67,14 +72,46 @@ public struct RunSetPlan {
         }
     }
 
+    /// Plans `atoll test`: the trials, each scenario, and the file's own steps.
+    public init(testing scenarios: [FailureScenario], load: Loader) throws(UsageError) {
+        let own = try load([])
+        let clock: [Option] = own.prefersSkipping ? [("--clock", "skip")] : []
+        self.base = try load([("--scenario", Self.noFault)] + clock)
+        (self.varied, self.tested) = ([], own)
+        var trials = Row(
+            key: Self.allOrders,
+            values: [],
+            arguments: ["--all-orders"],
+            shownArguments: ["--all-orders"]
+        )
+        trials.inapplicableReason = own.trialObstacle
+        self.rows = [trials]
+        for scenario in scenarios {
+            let limits: [Option] = own.testExpectations(for: scenario).map { ("--expect", $0) }
+            let options = limits + own.testSettings(for: scenario).map { ("--set", $0) } + clock
+            try self.addRow(scenario, values: [], settings: [], adding: options, load: load)
+        }
+        if !own.steps.isEmpty {
+            try self.addRow(nil, values: [], settings: [], adding: clock, load: load)
+            self.rows[self.rows.count - 1].key = Self.ownSteps
+        }
+        for index in self.rows.indices.dropFirst() {
+            self.rows[index].isBackground = self.base.skipsWaiting
+        }
+    }
+
     var hasLongRuns: Bool {
         2 * self.rows.count { $0.isLong } > self.rows.count { $0.inapplicableReason == nil }
     }
 
     /// The rows' indexes with the long rows last, and of those the longest first.
     ///
-    /// A set that runs side by side then does not end with one long run alone.
+    /// A set that runs side by side then does not end with one long run alone. A test starts with
+    /// its cheapest rows instead, so that its first findings come early.
     var parallelOrder: [Int] {
+        guard self.tested == nil else {
+            return self.rows.indices.sorted { self.rows[$0].duration < self.rows[$1].duration }
+        }
         let key = { (index: Int) in self.rows[index].isLong ? .max - self.rows[index].duration : 0 }
         return self.rows.indices.sorted { key($0) < key($1) }
     }
@@ -98,9 +135,10 @@ public struct RunSetPlan {
         _ scenario: FailureScenario?,
         values: [Option],
         settings: [Option],
+        adding extra: [Option] = [],
         load: Loader
     ) throws(UsageError) {
-        let selection: [Option] = scenario.map { [("--scenario", $0.argument)] } ?? []
+        let selection: [Option] = (scenario.map { [("--scenario", $0.argument)] } ?? []) + extra
         let options = selection + settings.map(self.makeOption)
         let shown = settings.map { name, value -> Option in
             let isShown =

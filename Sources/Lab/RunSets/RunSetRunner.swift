@@ -14,7 +14,8 @@ public final class RunSetRunner {
     /// The requests of each row.
     private let requests: [[RunRequest]]
 
-    public init(_ plan: RunSetPlan, session: RunSetSession) {
+    /// `scope` is that of `atoll test`.
+    public init(_ plan: RunSetPlan, session: RunSetSession, scope: SignOff.Scope? = nil) {
         (self.plan, self.session) = (plan, session)
         let options = session.options
         self.requests = plan.rows.map { row in
@@ -26,12 +27,14 @@ public final class RunSetRunner {
                     timeout: options.timeout + row.duration
                 )
                 request.shownArguments = row.shownArguments
+                request.isBackground = row.isBackground
                 return request
             }
         }
         self.report = RunSetReport(
             title: options.redactor.redact(plan.base.title),
-            kind: plan.rows.contains { $0.scenario != nil } ? .scenarios : .vary,
+            kind: plan.tested != nil
+                ? .test : plan.rows.contains { $0.scenario != nil } ? .scenarios : .vary,
             variedNames: plan.varied.map(\.name),
             command: options.command,
             rows: plan.rows.map { row in
@@ -46,16 +49,18 @@ public final class RunSetRunner {
                 )
             }
         )
+        self.report.scope = scope
         let faulty = plan.rows.filter { $0.scenario?.name != RunSetPlan.noFault }
         if !faulty.isEmpty, faulty.allSatisfy({ $0.inapplicableReason != nil }) {
             self.report.inconclusiveReason = "no scenario with a fault applies to this experiment"
         }
     }
 
-    /// Runs every row, and calls `onRow` as each one is complete.
-    public func run(on executor: any RunExecutor, onRow: (RunSetReport, RunSetRow) -> Void)
-        throws(ClusterError) -> RunSetReport
-    {
+    /// Runs every row, and calls `onRow` as each one is complete or has a new finding.
+    public func run(
+        on executor: any RunExecutor,
+        onRow: @escaping (RunSetReport, RunSetRow) -> Void
+    ) throws(ClusterError) -> RunSetReport {
         let (options, progress) = (self.session.options, self.session.progress)
         let rows =
             executor.jobs > 1 ? self.plan.parallelOrder.map { self.requests[$0] } : self.requests
@@ -71,6 +76,13 @@ public final class RunSetRunner {
         self.warnOfUnusedExpectations()
         try RunSetFiles.write(self.report, to: options.directory)
         var remaining = self.requests.map(\.count)
+        self.session.pool.onEarlyReport = { result in
+            guard let index = self.record(result) else { return }
+            self.report.rows[index].notRunReason = "the search had not ended"
+            try? RunSetFiles.write(self.report, to: options.directory)
+            onRow(self.report, self.report.rows[index])
+        }
+        defer { self.session.pool.onEarlyReport = { _ in } }
         let results = try executor.run(order) { result in
             guard let index = self.record(result) else { return }
             // The caller writes the final report, and reports a failure to do so.
@@ -78,7 +90,7 @@ public final class RunSetRunner {
             remaining[index] -= 1
             guard remaining[index] == 0 else { return }
             onRow(self.report, self.report.rows[index])
-            self.warnIfFailingWithoutFaults(self.report.rows[index])
+            self.checkRunWithoutFaults(self.report.rows[index])
         }
         for result in results where result.report == nil {
             guard let index = self.rowIndex(of: result),
@@ -100,6 +112,10 @@ public final class RunSetRunner {
         if let report = result.report {
             // Only a run knows the values in its scenario's title.
             if let title = report.scenario?.title { self.report.rows[index].title = title }
+            // A later report of the trials has all findings of an early one.
+            if self.report.rows[index].hasTrials {
+                (self.report.rows[index].runs, self.report.rows[index].notRunReason) = ([], nil)
+            }
             let summary = RunSummary(report: report, directory: result.directory)
             self.report.rows[index].runs.append(summary)
         } else {
@@ -120,8 +136,14 @@ public final class RunSetRunner {
         }
     }
 
-    private func warnIfFailingWithoutFaults(_ row: RunSetRow) {
+    /// Ends a test whose application does not start, and warns of any other failure.
+    private func checkRunWithoutFaults(_ row: RunSetRow) {
         guard row.scenario == RunSetPlan.noFault, row.verdict != .passed else { return }
+        if self.plan.tested != nil, let problem = row.notRunReason,
+            self.report.rows.allSatisfy(\.runs.isEmpty)
+        {
+            return self.session.pool.stop(because: problem)
+        }
         self.warn(
             "The run without faults did not pass"
                 + (row.setting.isEmpty ? "" : " with \(row.setting)")
@@ -138,7 +160,9 @@ public final class RunSetRunner {
     {
         guard self.plan.base.runsPrograms, !executor.isInterrupted else { return }
         let hasPass = results.contains { $0.report?.verdict == .passed }
-        let suspects = results.filter { $0.hadNeighbors && $0.report?.verdict == .failed }
+        let suspects = results.filter {
+            $0.hadNeighbors && $0.report?.verdict == .failed && $0.report?.trials == nil
+        }
         let index = suspects.compactMap(self.rowIndex).first {
             !hasPass || self.report.rows[$0].scenario == RunSetPlan.noFault
         }

@@ -9,7 +9,7 @@ public final class RunSetSession {
     let progress: RunSetProgress
     private let directory: RunSetDirectory
     private let files: FileChangeMonitor
-    private let pool: RunPool
+    let pool: RunPool
 
     /// Opens a new folder, or that of the unfinished set with the same `identity` and inputs.
     ///

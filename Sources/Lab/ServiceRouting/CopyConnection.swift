@@ -39,6 +39,31 @@ final class CopyConnection {
             && now - self.lastRead < Self.idleMax
     }
 
+    /// Whether the copy did not accept the connection.
+    var wasRefused: Bool { self.isClosed && self.tcp == nil }
+
+    /// Ends the output, as a customer who leaves does, and passes on the status of any response.
+    func awaitLateResponse(_ done: @escaping (_ status: Int?) -> Void) {
+        self.tcp?.shutDownOutput()
+        self.onChange = {
+            var status: Int?
+            var hasEnded = self.isClosed
+            do {
+                while status ?? 0 < 200,
+                    let head = try self.responses.readResponseHead(isForHEAD: true)
+                {
+                    status = head.status
+                }
+            } catch {
+                hasEnded = true
+            }
+            guard hasEnded || status ?? 0 >= 200 else { return }
+            self.close()
+            done(status.flatMap { $0 >= 200 ? $0 : nil })
+        }
+        self.notify()
+    }
+
     func close() {
         self.onChange = nil
         self.tcp?.abort()

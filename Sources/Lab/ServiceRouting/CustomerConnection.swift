@@ -15,8 +15,10 @@ final class CustomerConnection {
         /// The index in the log.
         let index: Int
         let link: Int
-        /// The timer that holds the request for the round trip and the link's delay.
+        /// The timer that holds the request for the round trip and the link's delay, or in a queue.
         var delay: LoopTimer?
+        /// The time at which the call leaves its copy's queue; nil before it has joined that.
+        var turn: Nanoseconds?
         /// The call's only connection to a copy.
         var copy: CopyConnection?
         var hasSentHead = false
@@ -38,6 +40,7 @@ final class CustomerConnection {
 
     private let tcp: TCPConnection
     private let shared: SharedRoutingState
+    private let abandoned: AbandonedCalls
     private let loop: EventLoop
     /// The index of the location whose port accepted the connection; nil for the common port.
     private let location: Int?
@@ -51,8 +54,14 @@ final class CustomerConnection {
     private var isClosing = false
     private var lastActivity: Nanoseconds
 
-    init(_ tcp: TCPConnection, location: Int?, shared: SharedRoutingState, on loop: EventLoop) {
-        self.location = location
+    init(
+        _ tcp: TCPConnection,
+        location: Int?,
+        shared: SharedRoutingState,
+        abandoned: AbandonedCalls,
+        on loop: EventLoop
+    ) {
+        (self.location, self.abandoned) = (location, abandoned)
         (self.tcp, self.shared, self.loop, self.lastActivity) = (tcp, shared, loop, loop.now)
     }
 
@@ -116,12 +125,31 @@ final class CustomerConnection {
         self.route = route
         let call = Call(request, index: index, link: route.link)
         self.call = call
-        guard delay > 0 else { return call }
+        self.hold(call, for: delay)
+        return call
+    }
+
+    private func hold(_ call: Call, for delay: Nanoseconds) {
+        guard delay > 0 else { return }
         call.delay = self.loop.startTimer(afterNanoseconds: delay) {
             call.delay = nil
             self.advance()
         }
-        return call
+    }
+
+    /// Gives a call its turn, and returns whether that is now.
+    private func joinQueue(_ call: Call, port: UInt16) -> Bool {
+        let now = self.loop.now
+        let wait = self.shared.state.withLock {
+            $0.admit(call.request, index: call.index, port: port, now: now)
+        }
+        guard let wait else {
+            self.fail(status: 503, because: "the call was shed, because its queue is too long")
+            return false
+        }
+        call.turn = now + wait
+        self.hold(call, for: wait)
+        return wait == 0
     }
 
     private func readRequest() -> MessageHead? {
@@ -147,7 +175,9 @@ final class CustomerConnection {
         let link = self.shared.link(call.link)
         guard link.reachability != .refused else { return self.reset() }
         guard link.reachability == .reachable, call.delay == nil else { return }
-        let copy = call.copy ?? self.connectToCopy(port: link.port(for: call.request.target))
+        let port = link.port(for: call.request.target)
+        guard call.turn != nil || self.joinQueue(call, port: port) else { return }
+        let copy = call.copy ?? self.connectToCopy(port: port)
         call.copy = copy
         do throws(HTTPError) { try self.relayRequest(of: call, to: copy) } catch {
             return self.fail(status: error.status, because: "the request has \(error.cause)")
@@ -159,7 +189,12 @@ final class CustomerConnection {
             let cause = "the response from \(link.region) has \(error.cause)"
             return self.fail(status: 502, because: cause)
         }
-        if self.call != nil, copy.isClosed { self.reset() }
+        guard self.call != nil, copy.isClosed else { return }
+        if copy.wasRefused {
+            let now = self.loop.now
+            self.shared.state.withLock { $0.clearQueue(port: port, now: now) }
+        }
+        self.reset()
     }
 
     private func connectToCopy(port: UInt16) -> CopyConnection {
@@ -271,12 +306,33 @@ final class CustomerConnection {
 
     private func finishCall(_ outcome: RoutedCall.Outcome, status: Int? = nil) {
         guard let call = self.call.take() else { return }
+        if outcome == .abandoned { self.leaveWorkBehind(of: call) }
         call.delay?.cancel()
         call.copy?.close()
         let (index, status, now) = (call.index, status ?? call.response?.status, self.loop.now)
         self.shared.state.withLock {
             $0.finishCall(index, outcome: outcome, status: status, now: now)
         }
+    }
+
+    /// Hands over a call that waits in a queue, or that its copy has received in full.
+    private func leaveWorkBehind(of call: Call) {
+        guard let turn = call.turn, call.response == nil else { return }
+        if let copy = call.copy {
+            guard call.hasSentHead, !self.requests.isInBody, copy.tcp?.pendingBytes == 0 else {
+                return
+            }
+            call.copy = nil
+            return self.abandoned.watch(copy, index: call.index)
+        }
+        var request: [UInt8] = []
+        call.request.appendRequest(to: &request)
+        while let part = try? self.requests.readBody() {
+            part.append(to: &request, isChunked: call.request.isChunked)
+        }
+        guard !self.requests.isInBody else { return }
+        let port = self.shared.link(call.link).port(for: call.request.target)
+        self.abandoned.send(request, index: call.index, link: call.link, port: port, at: turn)
     }
 
     private func close() {

@@ -46,7 +46,7 @@ extension YAMLConfigReader {
         let fields = self.readFields(
             node,
             of: "customers",
-            known: ["regions", "count", "journey", "rate"]
+            known: ["regions", "count", "journey", "others", "rate", "retry-budget"]
         )
         if let list = fields?["regions"] {
             let allowed = "one of " + all.joined(separator: ", ")

@@ -13,6 +13,7 @@ final class ReverseProxy {
     private(set) var ports: [UInt16] = []
     private let loop: EventLoop
     private let shared: SharedRoutingState
+    private let abandoned: AbandonedCalls
     private var listeners: [TCPListener] = []
     private var timers: [LoopTimer] = []
     private var monitor: ReadabilityMonitor?
@@ -29,6 +30,7 @@ final class ReverseProxy {
     ) throws(LoopError) {
         (self.loop, self.shared) = (try EventLoop(), shared)
         self.loop.origin = clockOrigin
+        self.abandoned = AbandonedCalls(shared: shared, on: self.loop)
         let accept = { [unowned self] (tcp: TCPConnection) in self.accept(tcp, location: nil) }
         if let port = settings.port {
             self.listeners = try self.loop.listenOnLocalhost(port: port, onAccept: accept)
@@ -57,6 +59,7 @@ final class ReverseProxy {
         )
         let sweep = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: .seconds(5)) {
             for connection in self.connections.values { connection.closeIfIdle() }
+            self.abandoned.closeOldConnections()
         }
         self.timers = settings.hasChecks ? [checker.start(), sweep] : [sweep]
     }
@@ -72,6 +75,7 @@ final class ReverseProxy {
             tcp,
             location: location,
             shared: self.shared,
+            abandoned: self.abandoned,
             on: self.loop
         )
         let key = ObjectIdentifier(connection)
@@ -87,6 +91,7 @@ final class ReverseProxy {
         for listener in self.listeners { listener.close() }
         for timer in self.timers { timer.cancel() }
         for connection in self.connections.values { connection.reset() }
+        self.abandoned.stop()
         self.monitor?.close()
         close(control)
     }

@@ -17,6 +17,7 @@ public struct RouterSettings: Equatable, Sendable {
     /// The services that get the calls at and below a path, in place of ``service``.
     public var routes: [String: String] = [:]
     public var customers = CustomerSettings()
+    public var queues = RouterQueues()
 
     public var pathServices: [String] {
         Set(self.routes.values).subtracting([self.service]).sorted()

@@ -1,6 +1,7 @@
 import ControlAPI
 import DNSFailover
 import ExperimentMetrics
+import Overload
 import Primitives
 import Synchronization
 
@@ -37,6 +38,8 @@ struct RoutingState: Sendable {
         /// A second call followed this one on its connection.
         case openedSession(index: Int)
         case openedEventStream
+        case admitted(index: Int, RoutedCallLog.Admission)
+        case endedLate(index: Int, RoutedCallLog.LateEnd)
         case finished(index: Int, at: Nanoseconds, outcome: RoutedCall.Outcome, status: Int?)
     }
 
@@ -47,6 +50,13 @@ struct RoutingState: Sendable {
     var links: [Link]
     var customers: CustomerPopulation
     let paysDistance: Bool
+    /// The name of the service at each copy's port.
+    let services: [UInt16: String]
+    let queueSettings: RouterQueues
+    /// The queues of the copies that have a capacity, by port.
+    var queues: [UInt16: ServiceQueue]
+    /// The latest time at which each queue dropped its calls.
+    private(set) var clearedAt: [UInt16: Nanoseconds] = [:]
     /// The events that the run has yet to take.
     var events: [RouteEvent] = []
     /// The time of the DNS change that each location's customers have yet to follow.
@@ -145,8 +155,40 @@ struct RoutingState: Sendable {
             return origin
         }
         call.journeyStep = request?.journey?.step
+        call.isMeasurement = request?.journey?.isMeasurement ?? false
+        if let link, let request {
+            call.service = self.services[self.links[link].port(for: request.target)]
+        }
         self.updates.append(.started(call))
         return self.callCount
+    }
+
+    /// Returns a call's wait for its turn at a copy; nil if the call is shed.
+    mutating func admit(_ request: MessageHead, index: Int, port: UInt16, now: Nanoseconds)
+        -> Nanoseconds?
+    {
+        guard self.queues[port] != nil else { return 0 }
+        let wait = self.queues[port]?.admit(weight: self.queueSettings.weight(of: request), at: now)
+        if index < Self.callsMax {
+            self.updates.append(.admitted(index: index, wait.map { .waited($0) } ?? .shed))
+        }
+        return wait
+    }
+
+    /// Returns a health check's wait; a fleet that sheds calls still lets its checks through.
+    mutating func admitHealthCheck(link index: Int, now: Nanoseconds) -> Nanoseconds {
+        let link = self.links[index]
+        guard link.reachability == .reachable else { return 0 }
+        return self.queues[link.port]?.admit(weight: 1, at: now, mayShed: false) ?? 0
+    }
+
+    mutating func clearQueue(port: UInt16, now: Nanoseconds) {
+        self.queues[port]?.clear()
+        self.clearedAt[port] = now
+    }
+
+    mutating func recordLateEnd(_ index: Int, at time: Nanoseconds, status: Int?) {
+        if index < Self.callsMax { self.updates.append(.endedLate(index: index, (time, status))) }
     }
 
     mutating func markSessionStart(_ index: Int) {

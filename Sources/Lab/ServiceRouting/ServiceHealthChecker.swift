@@ -19,8 +19,22 @@ struct ServiceHealthChecker {
             for index in links {
                 let deadline = self.loop.now + self.settings.timeout
                 let delay = min(self.shared.link(index).delay, self.settings.timeout)
-                self.loop.startTimer(afterNanoseconds: delay) { self.check(index, by: deadline) }
+                self.loop.startTimer(afterNanoseconds: delay) { self.queue(index, by: deadline) }
             }
+        }
+    }
+
+    /// Lets a check wait for its turn among the customers' calls.
+    private func queue(_ index: Int, by deadline: Nanoseconds) {
+        let now = self.loop.now
+        let wait = self.shared.state.withLock { $0.admitHealthCheck(link: index, now: now) }
+        guard wait > 0 else { return self.check(index, by: deadline) }
+        self.loop.startTimer(afterNanoseconds: min(wait, deadline - min(deadline, now))) {
+            // A timer may fire just before the deadline, which would leave no time for the call.
+            guard now + wait < deadline else {
+                return self.finish(index, passed: false, deadline: deadline)
+            }
+            self.check(index, by: deadline)
         }
     }
 

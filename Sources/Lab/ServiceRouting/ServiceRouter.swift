@@ -3,6 +3,7 @@ public import ControlAPI
 public import DNSFailover
 public import EventLoop
 public import ExperimentMetrics
+import Overload
 import Primitives
 import Synchronization
 public import Topology
@@ -73,13 +74,29 @@ public import Topology
                 router: router,
                 links: links,
                 customers: customers,
-                paysDistance: settings.customers.paysDistance
+                paysDistance: settings.customers.paysDistance,
+                services: Dictionary(ports.values.joined().map { ($1, $0) }) { $1 },
+                queueSettings: settings.queues,
+                queues: Self.makeQueues(settings.queues, ports: ports)
             )
         )
         self.log = RoutedCallLog(service: settings.service, capacity: RoutingState.callsMax)
         self.log.pathServices = settings.pathServices
         (self.settings, self.loop) = (settings, loop)
         self.settings.healthPath = settings.healthPath ?? healthPath
+    }
+
+    private static func makeQueues(_ settings: RouterQueues, ports: [String: [String: UInt16]])
+        -> [UInt16: ServiceQueue]
+    {
+        var queues: [UInt16: ServiceQueue] = [:]
+        for (service, regions) in settings.limits {
+            for (region, limits) in regions {
+                guard let port = ports[region]?[service] else { continue }
+                queues[port] = ServiceQueue(limits, burst: Double(settings.burst) * settings.weight)
+            }
+        }
+        return queues
     }
 
     public var url: String { "http://127.0.0.1:\(self.port)" }
@@ -112,14 +129,27 @@ public import Topology
 
     /// Sets how each region responds to calls and checks; an unlisted region is reachable.
     public func setReachability(_ regions: [ApplicationDesiredState.Region]) {
+        let now = self.loop.now
         self.shared.state.withLock { state in
             for (index, link) in state.links.enumerated() {
                 let desired = regions.first { $0.region == link.region }
                 state.links[index].reachability = desired?.reachability ?? .reachable
                 state.links[index].delay = (desired?.delayUs ?? 0) * 1_000
+                guard desired?.reachability == .refused else { continue }
+                for port in [link.port] + link.routes.map(\.port) {
+                    state.clearQueue(port: port, now: now)
+                }
             }
         }
         self.thread?.wake()
+    }
+
+    /// Drops the calls that customers have left in the queues.
+    public func clearQueues() {
+        let now = self.loop.now
+        self.shared.state.withLock { state in
+            for port in state.queues.keys { state.clearQueue(port: port, now: now) }
+        }
     }
 
     public func setRoutingControls(off: [String]) {
@@ -220,6 +250,8 @@ public import Topology
                 self.rates.add(call)
             case .openedSession(let index): self.log.markSessionStart(index)
             case .openedEventStream: self.log.hasEventStreams = true
+            case .admitted(let index, let admission): self.log.record(admission, of: index)
+            case .endedLate(let index, let end): self.log.lateEnds[index] = end
             case .finished(let index, let time, let outcome, let status):
                 guard self.log.calls[index].outcome == .open else { continue }
                 self.log.finish(index, at: time, outcome: outcome, status: status)

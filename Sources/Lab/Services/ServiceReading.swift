@@ -69,7 +69,7 @@ extension YAMLConfigReader {
             [
                 "command", "health", "ready", "env", "regions", "restart", "start-timeout",
                 "directory", "port", "extra-ports", "direct-calls", "template", "handler",
-                "provides",
+                "provides", "capacity", "shed",
             ] + Self.functionKeys.map(\.key)
         guard let fields = self.readFields(entry.value, of: name, known: known) else {
             return service
@@ -104,6 +104,7 @@ extension YAMLConfigReader {
             }
         }
         service.fixedPorts = self.readFixedPorts(fields["port"], regions: service.regions)
+        service.capacity = self.readCapacity(fields, regions: service.regions)
         service.provides = fields["provides"].map { self.readProvidedServices($0) } ?? []
         service.functions = self.readFunctionSettings(fields, regions: service.regions)
         if service.functions != nil {

@@ -1,6 +1,7 @@
 public import CommandKit
 import Primitives
 public import Redaction
+public import ServiceRouting
 import Topology
 
 /// One entry of an experiment's `services`.
@@ -26,6 +27,8 @@ public struct ServiceSettings: Equatable, Sendable {
     public var allowsDirectCalls = false
     /// The variables that each get another free port.
     var extraPorts: [String] = []
+    /// The queue that the router keeps for each copy; nil without a `capacity`.
+    public var capacity: CapacitySettings?
     public var functions: FunctionSettings?
     /// The AWS services that this one emulates, by their names in SDKs, such as `sqs`.
     public var provides: [String] = []

@@ -10,10 +10,11 @@ extension ClusterProcessManager {
     /// The contents of `cluster.json`.
     public var state: ClusterState {
         let pid = getpid()
+        let isSettingUp = self.cluster.phase == .ready && self.cluster.runState.isSettingUp
         var state = ClusterState(
             self.cluster.options.cluster,
             in: self.cluster.directory,
-            self.cluster.phase,
+            isSettingUp ? .starting : self.cluster.phase,
             pid: pid
         )
         state.owner = SupervisorIdentity(holding: self.cluster.options.lock)

@@ -32,7 +32,7 @@ import UserText
             guard self.cluster.loop.now < deadline else {
                 throw FaultError(
                     "the partition has no leader in \(region)",
-                    hint: "Check its replicas: atoll status --partitions"
+                    hint: "Check its replicas: atoll ring"
                 )
             }
             await self.cluster.loop.sleep(milliseconds: 50)

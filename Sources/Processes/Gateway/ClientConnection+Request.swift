@@ -96,6 +96,12 @@ extension ClientConnection {
         return self.gateway.regions.first { $0.name == name }
     }
 
+    /// The CORS headers of the response to the current request.
+    var corsHeaders: [UInt8] {
+        guard let cors = self.gateway.cors, let request = self.request else { return [] }
+        return cors.responseHeaders(for: request, bytes: self.parser.bytes)
+    }
+
     private var pathRange: Range<Int> { self.request?.path ?? 0..<0 }
 
     /// `GET /` or `HEAD /`, with which load balancers and launchers check the service.

@@ -129,12 +129,6 @@ final class ClientConnection: NodeRequestSender {
 
     // MARK: Responses
 
-    /// The CORS headers of the response to the current request.
-    var corsHeaders: [UInt8] {
-        guard let cors = self.gateway.cors, let request = self.request else { return [] }
-        return cors.responseHeaders(for: request, bytes: self.parser.bytes)
-    }
-
     /// The headers that the gateway adds to the response, each preceded by CR LF.
     private var addedHeaders: [UInt8] {
         guard let effect = self.appliedEffect else { return self.corsHeaders }
@@ -302,8 +296,17 @@ final class ClientConnection: NodeRequestSender {
             region: region,
             outcome: outcome
         )
+        // A client whose response is withheld waits until it closes the connection.
+        if let status, !self.hasDisconnected {
+            self.addToWindow(status: status, errorBody: body, end: outcome.endedAt)
+        }
         guard status != 200 || self.fault != nil else { return }
         gateway.requestLog.annotateLatestRequest(errorBody: body, fault: self.fault)
+    }
+
+    /// Whether the client is still connected, and has no response to its current request.
+    var awaitsResponse: Bool {
+        (self.state == .busy || self.state == .blackholed) && !self.hasDisconnected
     }
 
     /// Whether the current request, even a blackholed one, has waited longer than `span`.
@@ -572,6 +575,7 @@ final class ClientConnection: NodeRequestSender {
     }
 
     private func handleClose() {
+        self.addUnansweredRequestToWindow()
         if self.state == .busy { self.countAndLogRequest(status: nil, body: [], isError: true) }
         self.state = .closed
         self.trace.take()?.endWithoutResponse(at: self.gateway.loop.now)
@@ -584,6 +588,7 @@ final class ClientConnection: NodeRequestSender {
 
     private func recordDisconnect() {
         guard !self.hasDisconnected else { return }
+        self.addUnansweredRequestToWindow()
         self.hasDisconnected = true
         (self.withheldRecord ?? self.record)?.recordDisconnect()
     }

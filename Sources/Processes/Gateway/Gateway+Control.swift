@@ -20,6 +20,7 @@ extension Gateway {
             FaultRuleStatusList { $0.rules = self.rules.statuses }
         }
         routes.serve(GatewayAPI.requests) { self.requestLog.readPage($0, now: self.loop.now) }
+        routes.serve(GatewayAPI.requestWindow, self.readRequestWindow)
         routes.serve(GatewayAPI.requestMetrics, self.queryRequestMetrics)
         routes.serve(GatewayAPI.countUnsent, self.countUnsentRequests)
         routes.serve(GatewayAPI.setBarriers, self.barriers.setBarriers)
@@ -94,6 +95,7 @@ extension Gateway {
             if let routes = wanted.routes {
                 self.global?.reconfigure(routes, home: wanted.regions[0].name)
             }
+            self.recorder?.updateRegions(wanted.namesByRank)
             try self.updateRegions(wanted.regions)
         } catch {
             throw APIError(409, error.message)

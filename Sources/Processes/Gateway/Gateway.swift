@@ -28,6 +28,7 @@ public final class Gateway {
     var lastUnknownRegion: String?
     var unprovidedCalls: [String: Int] = [:]
     let requestLog = RequestLog()
+    let requestWindow = RequestWindow()
     let startedAt: UInt64
     /// The shared port.
     public private(set) var port: UInt16

@@ -67,6 +67,8 @@ public struct GatewayConfiguration: Sendable {
     public var port: UInt16
     /// The regions to serve; the first one also handles unsigned requests.
     public var regions: [Region]
+    /// The names of all regions by rank, including removed ones as `NAME#RANK`.
+    public var namesByRank: [String]
     public var limits: GatewayLimits
     /// The address on which remote clients can connect.
     public var address = ListenAddress.loopback
@@ -101,6 +103,7 @@ public struct GatewayConfiguration: Sendable {
         precondition(!regions.isEmpty, "a gateway needs a region")
         self.port = port
         self.regions = regions
+        self.namesByRank = regions.map(\.name)
         self.limits = limits
     }
 

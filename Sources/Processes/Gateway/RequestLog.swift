@@ -107,12 +107,19 @@ final class RequestLog {
     /// Adds an error response and a fault to the latest request.
     func annotateLatestRequest(errorBody: ArraySlice<UInt8>, fault: RequestLogFaultTag?) {
         let position = Self.ringIndex(of: self.latest)
-        // The type is the first member, as in {"__type":"NAMESPACE#NAME",…
-        let parts = errorBody.prefix(160).split(separator: UInt8(ascii: "\""), maxSplits: 4)
+        self.notes[position] = (Self.errorName(in: errorBody), fault)
+        self.entries[position].hasNote = true
+    }
+
+    /// The start of an error response that holds its type.
+    static var errorBytes: Int { 160 }
+
+    /// Returns the type of an error, which is the first member, as in `{"__type":"NAMESPACE#NAME"`.
+    static func errorName(in body: ArraySlice<UInt8>) -> String? {
+        let parts = body.prefix(self.errorBytes).split(separator: UInt8(ascii: "\""), maxSplits: 4)
         let isError = parts.count == 5 && parts[1].elementsEqual("__type".utf8)
         let name = isError ? parts[3].split(separator: UInt8(ascii: "#")).last : nil
-        self.notes[position] = (name.map { String(decoding: $0, as: UTF8.self) }, fault)
-        self.entries[position].hasNote = true
+        return name.map { String(decoding: $0, as: UTF8.self) }
     }
 
     // MARK: Reading

@@ -14,10 +14,11 @@ import Topology
 /// A turn's lines reach the kernel after its commit and before its output is sent. A node that is
 /// killed in between reapplies the entries from its journal, so none is missing. Logging before the
 /// commit would be too early: a partition's only replica applies an entry in the turn that creates
-/// it, and may still lose it. The file continues across restarts under one header.
+/// it, and may still lose it. The file continues across restarts under one header, and
+/// also under a later node of the same name.
 final class AppliedWriteLog {
     private let file: AppendOnlyFile
-    private let header: HistoryHeader
+    private var regions: [String]
     private var writer: HistoryWriter
     private let node: String
     private let region: RegionRank
@@ -38,21 +39,41 @@ final class AppliedWriteLog {
         _ path: String,
         recording: String?,
         _ topology: Topology,
-        _ member: Topology.Node
+        _ member: Topology.Node,
+        now: UInt64
     ) throws(LoopError) {
         self.file = try AppendOnlyFile(path, emptied: false)
-        self.header = HistoryHeader(
+        self.regions = topology.regions.map(\.name)
+        let header = HistoryHeader(
             host: .gateway,
             recording: recording,
             topology: topology.name,
-            regions: topology.regions.map(\.name)
+            regions: self.regions
         )
-        self.writer = HistoryWriter(header: self.header)
+        self.writer = HistoryWriter(header: header)
         self.node = member.name
         self.region = member.region.rank
-        if !self.file.isEmpty { _ = self.writer.takeBytes() }
         self.file.onFailure = { log("the apply log ends here: \($0.description)") }
+        if !self.file.isEmpty {
+            let line = self.writer.takeBytes()
+            let isCurrent = try self.file.read(0..<min(line.count, self.file.size)) == line
+            if !isCurrent { self.appendRegions(now: now) }
+        }
         self.flush()
+    }
+
+    /// Records the regions if one was added or removed.
+    func updateRegions(of topology: Topology, now: UInt64) {
+        let regions = topology.regions.map(\.name)
+        guard regions != self.regions else { return }
+        self.regions = regions
+        self.appendRegions(now: now)
+        self.flush()
+    }
+
+    private func appendRegions(now: UInt64) {
+        let change = RegionListChange(self.regions, time: now)
+        self.writer.appendEvent(.regions(change), names: HistoryStringTable(regions: self.regions))
     }
 
     /// The write error that ended the log, if any.
@@ -62,7 +83,7 @@ final class AppliedWriteLog {
     func appendAppliedWrites(_ records: [AppliedWriteRecord], now: UInt64, node: borrowing Node) {
         guard self.file.failure == nil else { return }
         // Nothing refers back to names once a line is written.
-        var names = HistoryStringTable(regions: self.header.regions)
+        var names = HistoryStringTable(regions: self.regions)
         let nodeName = names.internNode(self.node)
         let reporter = node.reporter
         for record in records {
@@ -98,7 +119,7 @@ final class AppliedWriteLog {
         node: borrowing Node
     ) {
         guard self.file.failure == nil else { return }
-        var names = HistoryStringTable(regions: self.header.regions)
+        var names = HistoryStringTable(regions: self.regions)
         let nodeName = names.internNode(self.node)
         for record in records {
             let key = Self.formatKey(
@@ -124,7 +145,7 @@ final class AppliedWriteLog {
         guard self.file.failure == nil else { return }
         for record in records {
             guard let table = node.reporter.tableName(of: record.partition) else { continue }
-            var names = HistoryStringTable(regions: self.header.regions)
+            var names = HistoryStringTable(regions: self.regions)
             // Other nodes and the gateway count their operations from 1.
             let number = XXHash64.hash(record.key.bytes, seed: record.timestamp.time) | 1 << 63
             let write = "expired-\(record.timestamp.time)-\(record.timestamp.region.rank)"
@@ -173,7 +194,7 @@ final class AppliedWriteLog {
         completion.timestamp = HistoryTimestamp(deletion.timestamp)
         self.writer.appendEvent(
             .ok(completion),
-            names: HistoryStringTable(regions: self.header.regions)
+            names: HistoryStringTable(regions: self.regions)
         )
     }
 
@@ -200,7 +221,7 @@ final class AppliedWriteLog {
         key: [UInt8],
         in location: HostedPartition
     ) {
-        var names = HistoryStringTable(regions: self.header.regions)
+        var names = HistoryStringTable(regions: self.regions)
         let state = FinalReplicaState(
             node: names.internNode(self.node),
             region: self.region,

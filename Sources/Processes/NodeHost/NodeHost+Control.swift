@@ -55,10 +55,6 @@ extension NodeHost {
         routes.serve(NodeAPI.archive, self.advancePITRArchive)
         routes.serveAsync(NodeAPI.copy, self.checkpointStore)
         routes.serve(NodeAPI.reloadKeys, self.reloadKMSKeys)
-        routes.serve(NodeAPI.reloadTrace) { _ in
-            self.reloadReplicaTrace()
-            return Acknowledgment()
-        }
         routes.serve(NodeAPI.logFinalStates, self.logFinalItemStates)
         routes.serve(NodeAPI.setLinks, self.setLinkFaults)
         routes.serve(NodeAPI.setClock, self.setClockSkew(_:))
@@ -104,7 +100,11 @@ extension NodeHost {
     }
 
     private func advanceTTLSweep(_ step: NodeAPI.TTLSweepStep) -> NodeAPI.TTLSweepStatus {
-        let request = TTLSweepRequest(id: step.id, includesOtherRegions: step.includesOtherRegions)
+        let request = TTLSweepRequest(
+            id: step.id,
+            includesOtherRegions: step.includesOtherRegions,
+            secondsAhead: UInt32(clamping: step.secondsAhead)
+        )
         self.submitEvent(.advanceTTLSweep(request))
         return .init {
             $0.partitions = self.core.node.reporter.progress(ofTTLSweep: step.id).map { progress in

@@ -149,10 +149,11 @@ public final class NodeHost {
                     path,
                     recording: self.options.recording,
                     self.topology,
-                    self.member
+                    self.member,
+                    now: self.loop.now
                 )
             }
-            self.reloadReplicaTrace()
+            self.startReplicaTrace()
             try self.prepareForKills()
             self.tracer = self.makeTracer()
             self.server.spans = self.tracer?.requests
@@ -274,7 +275,7 @@ public final class NodeHost {
             self.member,
             incarnation
         )
-        settings.tracedTable = self.replicaTrace?.subject.table
+        settings.tracesWrites = self.replicaTrace != nil
         if self.throttlingLease != nil { settings.capacity = nil }
         return settings
     }
@@ -295,6 +296,7 @@ public final class NodeHost {
             options: self.options
         )
         self.topology = file.withMembership(self.membership)
+        self.applyLog?.updateRegions(of: self.topology, now: self.loop.now)
         self.layout = self.membership.layout
         let incarnation = self.core.node.incarnation
         self.submitEvent(.layout(self.layout))
@@ -437,10 +439,12 @@ public final class NodeHost {
             return self.handleCommitFailure(error)
         }
         precondition(self.stalledSince == nil, "no effect leaves a stalled node")
-        if self.applyLog != nil || self.replicaTrace != nil { self.logAppliedWrites() }
+        let sentAt = self.now
+        if self.applyLog != nil || self.replicaTrace != nil {
+            self.logAppliedWrites(now: sentAt.nanoseconds)
+        }
         var effects: [NodeSideEffect] = []
         swap(&effects, &self.effects)
-        let sentAt = self.now
         self.core.commitSucceeded(now: sentAt, into: &effects)
         self.tracer?.traceEffects(effects, &self.core.node, at: sentAt.nanoseconds)
         for effect in effects { self.performSideEffect(effect, sentAt: sentAt) }

@@ -26,13 +26,16 @@ import Timeline
     private(set) var server: HTTPServer?
     let parseFault: UpCommand.FaultParser
     let remote: RemoteAPISettings?
+    private let project: (any StartupProject)?
 
     init(
         _ cluster: ClusterContext,
         remote: RemoteAPISettings?,
+        project: (any StartupProject)?,
         parseFault: @escaping UpCommand.FaultParser
     ) {
         (self.cluster, self.remote, self.parseFault) = (cluster, remote, parseFault)
+        self.project = project
         self.processes = ClusterProcessManager(cluster)
         self.telemetry = Telemetry(self.processes)
         self.faults = FaultController(self.telemetry)
@@ -87,7 +90,11 @@ import Timeline
         try await startup.checkPorts()
         try self.openControlPort(startup)
         try await processes.attacher?.contactAgents()
-        try cluster.store.prepareDirectory()
+        try SetupRecord(directory: cluster.directory).prepare(
+            startsFresh: cluster.options.startupPlan.startsFresh,
+            hasProject: self.project != nil,
+            around: cluster.store.prepareDirectory
+        )
         self.telemetry.clockSkews.load()
         self.traffic.outages.resumeAfterRestart()
         try cluster.options.recording?.createFiles()
@@ -114,18 +121,33 @@ import Timeline
         }
         startup.markRegionsBootstrapped()
         await processes.routes.enableHealthChecks()
-        if snapshot?.isReset(under: cluster.options.lock) != true {
-            await StartupBanner(faults: self.faults, remote: self.remote).printBanner()
-        }
+        try await self.becomeReady(
+            isAnnounced: snapshot?.isReset(under: cluster.options.lock) != true
+        )
+    }
+
+    /// Opens the cluster to commands, and reports it as ready once it has its project's data.
+    private func becomeReady(isAnnounced: Bool) async throws(ClusterError) {
+        let cluster = self.cluster
+        let banner = StartupBanner(faults: self.faults, remote: self.remote, project: self.project)
+        if isAnnounced, self.project == nil { await banner.printBanner() }
         await self.changes.resumeAfterRestart()
-        cluster.runState.phase = .ready
-        // `atoll up --detach` waits for this write.
-        try processes.writeStateFile()
-        if snapshot?.isReset(under: cluster.options.lock) != true,
-            let text = cluster.options.start.localBanner
-        {
+        (cluster.runState.phase, cluster.runState.isSettingUp) = (.ready, self.project != nil)
+        // `atoll up --detach` waits for this write, or for the one after the setup.
+        try self.processes.writeStateFile()
+        if isAnnounced, let text = cluster.options.start.localBanner {
             cluster.logLine(String(text.dropLast()))
         }
+        self.startPeriodicWork()
+        guard let project = self.project else { return }
+        try await ProjectSetup(project: project, telemetry: self.telemetry).run()
+        if isAnnounced { await banner.printBanner() }
+        cluster.runState.isSettingUp = false
+        try self.processes.writeStateFile()
+    }
+
+    private func startPeriodicWork() {
+        let (cluster, processes, services) = (self.cluster, self.processes, self.services)
         StartupAfterSnapshotLoad.cleanUp(in: cluster.directory)
         self.timeline.sampler.addEvent(
             .note,
@@ -133,6 +155,7 @@ import Timeline
         )
         self.timeline.loadStatus = { [traffic = self.traffic] in traffic.status }
         self.timeline.sampler.run { cluster.isStopping }
+        self.traffic.outages.start()
         self.startMonitors()
         services.startTicking { cluster.isStopping }
         self.telemetry.start()
@@ -187,6 +210,7 @@ import Timeline
         await self.processes.stopNodesAndGateway()
         self.timeline.sampler.addEvent(.end, "the cluster was stopped")
         self.server?.close()
+        if self.cluster.runState.holdsControlPort { self.traffic.outages.removeTraces() }
         self.cluster.runState.phase = phase
         self.processes.saveStateOrWarn()
     }

@@ -17,13 +17,32 @@ public struct UpCommand {
     let command: ParsedCommand
     let console: Console
     let parseFault: FaultParser
+    let projects: any StartupProject.Type
 
-    public init(command: ParsedCommand, console: Console, parseFault: @escaping FaultParser) {
-        (self.command, self.console, self.parseFault) = (command, console, parseFault)
+    public init(
+        command: ParsedCommand,
+        console: Console,
+        projects: any StartupProject.Type,
+        parseFault: @escaping FaultParser
+    ) {
+        (self.command, self.console) = (command, console)
+        (self.projects, self.parseFault) = (projects, parseFault)
+    }
+
+    /// Rejects options that contradict a snapshot; call this before the snapshot is installed.
+    public static func checkSnapshotOptions(of command: ParsedCommand) throws(UsageError) {
+        guard command.hasOption("--snapshot"),
+            let option = ShapeOptions.names.first(where: command.hasOption)
+        else { return }
+        throw UsageError(
+            "\(option) cannot be combined with --snapshot",
+            hint: "Omit it: a snapshot has its own regions and nodes."
+        )
     }
 
     public func run(_ reader: OfflineNodeReader) throws(ClusterError) -> Int32 {
-        let (selected, choices) = (try StartupTopology(self.command), try self.parseChoices())
+        let selected = try StartupTopology(self.command, projects: self.projects)
+        let choices = try self.parseChoices()
         let (name, topology) = (selected.cluster, try self.applyingOptions(to: selected))
         let (offset, traces) = (try self.parsePortOffset(), try self.parseTraceSettings())
         _ = try ClusterPorts.makeValidated(topology, offset: offset)
@@ -31,7 +50,10 @@ public struct UpCommand {
         let directory = ClusterDirectory(cluster: name)
         let start = StartCommand(self.command)
         let beside = { start.commandForSecondCluster(name, topology: topology, offset: offset) }
-        let lock = try DirectoryLock.acquire(directory, secondClusterCommand: beside)
+        let lock: DirectoryLock
+        do { lock = try DirectoryLock.acquire(directory, secondClusterCommand: beside) } catch {
+            throw self.setupInProgressError(in: directory) ?? error
+        }
         defer { lock.release() }
         try self.checkNotAlreadyRunning(in: directory, start: start, beside: beside)
         self.warnOfLostWrites(in: directory, topology: topology, start: start)
@@ -41,10 +63,10 @@ public struct UpCommand {
             throw ClusterError(error)
         }
         // The previous holder of the lock, or a snapshot, may have replaced the saved topology.
-        let current =
-            self.command.positionals.isEmpty
-            ? try StartupTopology(self.command)
-            : self.command.hasOption("--fresh") ? selected : selected.keepingRegionChanges()
+        let current = try StartupTopology(self.command, cluster: name, projects: self.projects)
+        if !self.erasesData(in: directory) {
+            try current.checkShapeIsUnchanged(start: start, beside: beside)
+        }
         let chosen = try current.applying(choices, from: self.command)
         return try self.startCluster(chosen, lock: lock, traces: traces, reader)
     }
@@ -63,19 +85,31 @@ public struct UpCommand {
         try recording?.checkIsEmpty()
         let address = try self.parseListenAddress()
         let remote = try RemoteAPISettings(self.command, topology, in: directory)
-        StartupNotices(command: self.command, topology: selected, console: self.console).print()
-        if !start.isFresh, !topology.hasHosts {
+        let isErased = self.erasesData(in: directory)
+        // A cluster with data starts even if it cannot get its tables, and reports them later.
+        if isErased || !directory.holdsCluster {
+            _ = try selected.project?.readTableNames(for: topology)
+        }
+        let notices = StartupNotices(
+            command: self.command,
+            topology: selected,
+            projectFile: self.projects.fileName,
+            console: self.console
+        )
+        notices.print()
+        if !isErased, !topology.hasHosts {
             try self.prepareData(in: directory, for: selected.source.topology, reader)
         }
         let admission = try StartupPlan(
             topology,
             cluster: name,
             in: directory,
-            isFresh: self.command.hasOption("--fresh"),
+            isFresh: isErased,
             renewed: self.command.optionValues("--fresh-region"),
             reader
         )
         if recording != nil { try self.checkNoRegionIsLeaving(in: admission, start: start) }
+        notices.printSetup(startsFresh: admission.startsFresh)
         var options = SupervisorOptions(
             cluster: name,
             startupPlan: admission,
@@ -85,11 +119,7 @@ public struct UpCommand {
         )
         (options.recording, options.timeScale, options.traces) = (recording, time, traces)
         (options.address, options.topologyText) = (address, selected.source.bytes)
-        options.diesWithParent = self.command.hasOption("--die-with-parent")
-        options.routing = self.command.optionValue("--global-endpoint")
-        options.isImmediate = self.command.hasOption("--immediate")
-        options.restartsNodes = self.command.hasOption("--restart-nodes")
-        options.localArguments = self.localArguments
+        self.copyFlags(to: &options)
         let ports = try ClusterPorts.makeValidated(
             topology.withMembership(admission.membership),
             offset: offset
@@ -104,8 +134,23 @@ public struct UpCommand {
             topology: topology,
             ports: ports,
             options: options,
-            remote: remote
+            remote: remote,
+            project: selected.project
         )
+    }
+
+    private func copyFlags(to options: inout SupervisorOptions) {
+        options.diesWithParent = self.command.hasOption("--die-with-parent")
+        options.routing = self.command.optionValue("--global-endpoint")
+        options.isImmediate = self.command.hasOption("--immediate")
+        options.restartsNodes = self.command.hasOption("--restart-nodes")
+        options.measuresOutages = !self.command.hasOption("--unmeasured")
+        options.localArguments = self.localArguments
+    }
+
+    /// Whether the start deletes the existing data: on request, or that of an incomplete setup.
+    private func erasesData(in directory: ClusterDirectory) -> Bool {
+        self.command.hasOption("--fresh") || SetupRecord(directory: directory).isPending
     }
 
     private var repairs: Bool { self.command.hasOption("--repair") }
@@ -148,7 +193,8 @@ public struct UpCommand {
     /// Validates a topology, and returns it with the settings that options override.
     private func applyingOptions(to selected: StartupTopology) throws(ClusterError) -> Topology {
         let file = selected.source.topology
-        try self.checkStartupPreconditions(file)
+        let ownCopy = ClusterDirectory(cluster: selected.cluster).topologyFile
+        try self.checkStartupPreconditions(file, ownCopy: ownCopy)
         let time = try self.parseTimeScale()
         return try self.applyingRouting(to: file)
             .withTimeScale(time)
@@ -156,10 +202,12 @@ public struct UpCommand {
     }
 
     /// Rejects setups that would otherwise fail later with an obscure error.
-    private func checkStartupPreconditions(_ topology: Topology) throws(ClusterError) {
+    private func checkStartupPreconditions(_ topology: Topology, ownCopy: String)
+        throws(ClusterError)
+    {
         try MultiHostRestrictions.validateOptions(self.command, topology: topology)
         if self.command.hasOption("--like") { try topology.checkAllowsEmulation() }
-        guard Files.size(topology.path) > 0 else {
+        guard Files.size(topology.path) > 0 || topology.path == ownCopy else {
             throw ClusterError(
                 "\(topology.path) is not a regular file, and the topology must be read more than "
                     + "once",
@@ -177,6 +225,18 @@ public struct UpCommand {
                     + "container: --ulimit nofile=4096"
             )
         }
+    }
+
+    /// The error for a second start during a setup, whose cluster must not be reported as running.
+    private func setupInProgressError(in directory: ClusterDirectory) -> ClusterError? {
+        let record = SetupRecord(directory: directory)
+        guard record.isPending, let state = ClusterState.read(from: directory), state.isRunning
+        else { return nil }
+        return ClusterError(
+            "another \"atoll up\" is still setting up cluster \(state.name)",
+            hint: "Its output: \(record.log)\n  Or stop it: atoll down"
+                + ClusterDirectory.clusterCommandLineFlag(for: state.name)
+        )
     }
 
     private func checkNotAlreadyRunning(
@@ -208,7 +268,7 @@ public struct UpCommand {
         start: StartCommand
     ) {
         // The command that started a detached process has warned already.
-        guard !self.command.hasOption("--detached"), !start.isFresh, !self.repairs,
+        guard !self.command.hasOption("--detached"), !self.erasesData(in: directory), !self.repairs,
             !topology.hasHosts,
             let state = ClusterState.read(from: directory),
             state.phase == .starting || state.phase == .ready
@@ -242,7 +302,8 @@ public struct UpCommand {
         topology: Topology,
         ports: ClusterPorts,
         options: SupervisorOptions,
-        remote: RemoteAPISettings?
+        remote: RemoteAPISettings?,
+        project: (any StartupProject)?
     ) throws(ClusterError) -> Int32 {
         let (style, parseFault) = (self.console.style, self.parseFault)
         defer {
@@ -255,7 +316,13 @@ public struct UpCommand {
         defer { Files.write(Array(directory.toleratedSummary.utf8), to: STDERR_FILENO) }
         return try MainLoop.run { loop in
             let cluster = ClusterContext(topology, ports, options, style: style, on: loop)
-            return await Supervisor(cluster, remote: remote, parseFault: parseFault).run()
+            return await Supervisor(
+                cluster,
+                remote: remote,
+                project: project,
+                parseFault: parseFault
+            )
+            .run()
         }
     }
 

@@ -275,6 +275,11 @@ public final class TCPConnection: LibuvHandle {
         self.closeWhenDrained()
     }
 
+    /// Signals the end of the output, which must all have been sent, and keeps reading.
+    public func shutDownOutput() {
+        if let descriptor = self.descriptor { shutdown(descriptor, Int32(SHUT_WR)) }
+    }
+
     /// Closes at once and drops what is buffered.
     public func abort() { self.beginClose() }
 

@@ -60,6 +60,15 @@ public struct SystemProcess: Sendable {
         return found
     }
 
+    /// The proportional set size (PSS), which divides each shared page among its processes.
+    ///
+    /// Unlike resident sizes, these add up. The kernel walks the page tables to compute one, so it
+    /// is too slow for frequent polls.
+    public var proportionalBytes: UInt64? {
+        let kilobytes = KernelText.words(in: self.read("smaps_rollup"), after: "Pss:").first
+        return kilobytes.flatMap { UInt64($0) }.map { $0 * 1_024 }
+    }
+
     /// An opaque value that changes when the process uses a processor.
     public var processorUse: [UInt8] {
         self.read("schedstat") + (self.status.map { Array(String($0.cpuTicks).utf8) } ?? [])

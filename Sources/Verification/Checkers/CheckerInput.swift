@@ -88,6 +88,7 @@ public struct CheckerInput: Sendable {
     /// The creation of each table replica, with its position in event order.
     public internal(set) var creations: [(table: TableCreationEvent, rank: UInt32)] = []
     var disassociations: [ReplicaDisassociation] = []
+    public internal(set) var replicaDeletions: [ReplicaDeletion] = []
     /// The recorded reason why the history ends without final states.
     private(set) var missingFinalsReason: String?
     public var pageCount: Int { self.pages.pages.count }
@@ -163,6 +164,7 @@ public struct CheckerInput: Sendable {
             self.updateEventCountAndTimes(at: creation.time)
             self.creations.append((creation, self.events))
         case .disassociate(let request): self.disassociations.append(request)
+        case .replicaDeletion(let request): self.replicaDeletions.append(request)
         case .apply(let application):
             if let time = application.time {
                 self.updateEventCountAndTimes(at: time)
@@ -176,7 +178,7 @@ public struct CheckerInput: Sendable {
             if text.hasPrefix(Self.missingFinalsPrefix) { self.missingFinalsReason = text }
         case .responseDropped(let departure), .abandoned(let departure):
             self.markRequestUnacknowledged(departure.id)
-        case .delivery, .fault, .heal: break
+        case .delivery, .fault, .heal, .regions: break
         }
     }
 

@@ -61,6 +61,8 @@ public struct HistoryIndex: Sendable {
     let preloadedTables: RestoredOrImportedTables
     /// By the table's number: whether all replicas that it ever had were strong ones.
     private var isStrongByTable: [UInt32: Bool] = [:]
+    /// By table number, for tables older than the history: the regions that got a replica later.
+    private(set) var backfilledRegions: [UInt32: Set<RegionRank>] = [:]
     /// By table number, for the tables that had a disassociation.
     let groups: [UInt32: ReplicationGroups]
     let readFinder: PaginatedReadFinder
@@ -107,7 +109,11 @@ public struct HistoryIndex: Sendable {
         self.writers = [UInt32](repeating: Self.none, count: names.writeCount)
         self.timestamps = [HistoryTimestamp?](repeating: nil, count: names.writeCount)
         self.isShared = [Bool](repeating: false, count: names.writeCount)
+        let newTables = Set(evidence.creations.filter { $0.table.origin == nil }.map(\.table.table))
         for (creation, _) in evidence.creations where creation.origin != nil {
+            if !newTables.contains(creation.table) {
+                self.backfilledRegions[creation.table.number, default: []].insert(creation.region)
+            }
             self.isStrongByTable[creation.table.number] =
                 creation.isStrong && self.isStrongByTable[creation.table.number] ?? true
         }

@@ -115,18 +115,18 @@ extension CheckerInput {
             self.finalStates[row].key = made.renamedKey(state.key, incarnation: incarnation)
         }
         self.assignPagesToIncarnations(incarnations: incarnations, names: &made)
+        let creations = self.creations
+        func rename(_ table: inout InternedTable, in region: RegionRank, at time: HistoryTime) {
+            let earlier = creations.partitionPoint { $0.table.time <= time }
+            let rank = earlier == 0 ? 0 : creations[earlier - 1].rank
+            let incarnation = incarnations.incarnation(of: table, in: region, at: rank)
+            table = made.renamedTable(table, incarnation: incarnation)
+        }
         for (row, request) in self.disassociations.enumerated() {
-            let earlier = self.creations.partitionPoint { $0.table.time <= request.time }
-            let rank = earlier == 0 ? 0 : self.creations[earlier - 1].rank
-            let incarnation = incarnations.incarnation(
-                of: request.table,
-                in: request.region,
-                at: rank
-            )
-            self.disassociations[row].table = made.renamedTable(
-                request.table,
-                incarnation: incarnation
-            )
+            rename(&self.disassociations[row].table, in: request.region, at: request.time)
+        }
+        for (row, request) in self.replicaDeletions.enumerated() {
+            rename(&self.replicaDeletions[row].table, in: request.region, at: request.time)
         }
         for (row, (creation, rank)) in self.creations.enumerated() {
             let incarnation = incarnations.incarnation(

@@ -39,7 +39,7 @@ extension ExperimentMetric {
         case .degraded: .downtime("Some requests failed, and no expectation limits that")
         case .availability, .unavailable, .errorWindow, .detection: .aspect(of: .rto)
         case .failover, .failoverDetection, .failoverDecision: .aspect(of: .rto)
-        case .failoverRedirection, .failoverRecovery: .aspect(of: .rto)
+        case .failoverRedirection, .failoverRecovery, .goodput, .recovered: .aspect(of: .rto)
 
         // These measure a risk. Its harm appears as lost writes or as stale reads.
         case .rpo, .late, .exposure, .conflicts, .partialVisibility, .spread: nil
@@ -47,7 +47,7 @@ extension ExperimentMetric {
         case .rejectedWrites: nil
         // Two tables can differ by design, as a restored table does from its source.
         case .differ: nil
-        case .latency, .lag, .converged, .hits, .alarm: nil
+        case .latency, .lag, .converged, .hits, .alarm, .attempts: nil
         case .restore, .replicasReady, .tookEffect, .disassociation: nil
         }
     }

@@ -44,6 +44,10 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     case strandedMessages = "stranded messages"
     /// The services, hosts, routes and event sources that the application needed in vain.
     case unprovided
+    case goodput, attempts, recovered
+
+    /// The metrics of customers who arrive on a schedule, whatever the service does.
+    public static let loadMetrics: [ExperimentMetric] = [.goodput, .attempts, .recovered]
 
     /// Whether the metric counts lost writes, and can be restricted to a key prefix.
     public var countsLosses: Bool { [.lost, .discarded, .overwritten].contains(self) }
@@ -70,18 +74,21 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case count
         /// Parts in a million.
         case share
+        /// Thousandths.
+        case ratio
     }
 
     /// The units that the metric can be reported in.
     public var units: [Unit] {
         switch self {
-        case .availability, .hits: [.share]
+        case .availability, .hits, .goodput: [.share]
+        case .attempts: [.ratio]
         case .unavailable, .detection, .lag, .converged, .latency, .partialVisibility, .alarm:
             [.time]
         case .spread, .restore, .replicasReady, .staleness, .staleAfterFailover: [.time]
         case .failover, .failoverDetection, .failoverDecision: [.time]
         case .failoverRedirection, .failoverRecovery, .rto, .degraded, .disassociation: [.time]
-        case .errorWindow: [.time]
+        case .errorWindow, .recovered: [.time]
         case .late, .rpo, .exposure: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .corruptItems, .differ: [.count]
         case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
@@ -137,7 +144,8 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .tookEffect, .rto, .disassociation, .errorWindow: true
         case .anomalies, .staleStrongReads, .rejectedWrites, .discarded: true
         // The measurement restarts after each heal.
-        case .converged: false
+        case .converged, .recovered: false
+        case .goodput, .attempts: false
         // Until the failover is over, a request in flight can be mistaken for its end.
         case .failover, .failoverDetection, .failoverDecision: false
         case .failoverRedirection, .failoverRecovery: false
@@ -254,6 +262,11 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .unprovided:
             "services, hosts, routes and event sources that the application needed, and that "
                 + "nothing provides"
+        case .goodput:
+            "share of the journeys, probe calls or generated requests that were served, even by a "
+                + "retry, during faults and surges and until the recovery"
+        case .attempts: "calls for each first attempt, in the worst five seconds"
+        case .recovered: "time from the last heal or surge until goodput was normal again"
         case .alarm: "time that one of the experiment's alarms spent in ALARM during faults"
         }
     }

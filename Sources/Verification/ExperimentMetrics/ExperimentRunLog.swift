@@ -117,7 +117,15 @@ public struct ExperimentRunLog: Sendable {
         case .delivery(let delivery):
             self.end = max(self.end, delivery.time)
             self.deliveries.append(delivery)
-        case .row, .table, .disassociate, .final, .settled, .note: break
+        case .regions(let change): self.renameRemovedRegions(after: change)
+        case .row, .table, .disassociate, .replicaDeletion, .final, .settled, .note: break
+        }
+    }
+
+    /// Keeps earlier faults with a removed region, whose name another region may take.
+    private mutating func renameRemovedRegions(after change: RegionListChange) {
+        for index in self.injections.indices where self.injections[index].from <= change.time {
+            self.injections[index].fault?.renameRemovedRegions(in: change.regions)
         }
     }
 

@@ -1,4 +1,5 @@
 public import History
+public import Overload
 
 /// The facts about a run that its history lacks: how it ended, and what a probe saw.
 public struct ExperimentRunMetadata: Sendable {
@@ -14,10 +15,14 @@ public struct ExperimentRunMetadata: Sendable {
     public var ending = EndReason.open
     /// When the run stopped watching its clients; nil for the end of the last request.
     public var until: HistoryTime?
+    /// Whether the first request is the program's first, which it is not in a window of traffic.
+    var includesProgramStart = true
     /// The finished calls of the probe, in the order of their starts; nil without a probe.
     public var probe: [ServiceProbeResult]?
     /// The calls that the router carried; nil without a router.
     public var routedCalls: RoutedCallLog?
+    /// The customers' schedule and the queues; only for generated load does it have their work too.
+    public var load: LoadLog?
     /// The result of rechecking the journeys; nil before that, and without journeys.
     public var missing: MetricReading?
     public var triggers: [TriggerOutcome] = []

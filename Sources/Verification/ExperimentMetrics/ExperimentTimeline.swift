@@ -7,6 +7,8 @@ public struct ExperimentTimeline: Equatable, Sendable {
         public var served: [Int]
         public var failed: [Int]
         /// Requests without a timely response, counted in every bin in which they waited.
+        ///
+        /// The calls of a router or a probe count only at their start.
         public var noResponse: [Int]
         /// The p99 latency of each bin, or nil for a bin without responses.
         public var latency99: [HistoryTime?]
@@ -90,6 +92,7 @@ extension RunMeasurements {
                     $0.attempts,
                     region: "router",
                     count: count,
+                    countsWaits: false,
                     bin: binIndex,
                     isGood: \.isGood
                 )
@@ -141,6 +144,7 @@ extension RunMeasurements {
         _ attempts: [ClientAttempt],
         region: String,
         count: Int,
+        countsWaits: Bool = true,
         bin binIndex: (HistoryTime) -> Int,
         isGood: (ClientAttempt) -> Bool
     ) -> ExperimentTimeline.TrafficSeries {
@@ -161,7 +165,8 @@ extension RunMeasurements {
             } else if attempt.outcome == .failed {
                 traffic.failed[first] += 1
             } else {
-                for bin in first...binIndex(attempt.end) { traffic.noResponse[bin] += 1 }
+                let last = countsWaits ? binIndex(attempt.end) : first
+                for bin in first...last { traffic.noResponse[bin] += 1 }
             }
         }
         traffic.latency99 = spans.map { spans in

@@ -277,6 +277,10 @@ extension ExperimentRunLog {
     ) -> (recorded: [ExplainedWriteLoss], unmatched: [ExplainedWriteLoss], discarded: MetricReading)
     {
         let history = HistoryIndex(self.evidence, names)
+        let losses = history.findLostWrites()
+        // A write without a winner is still being replicated.
+        let lost = losses.writes.filter { $0.winner != nil }
+        let keysWithLosses = Set(lost.map(\.key))
         // The ledger orders key attributes by name, and a history by role.
         let parts = { (key: String) in key.split(separator: "|").sorted() }
         let byKey = Dictionary(grouping: conflicts.indices) { parts(conflicts[$0].key) }
@@ -288,24 +292,35 @@ extension ExperimentRunLog {
             guard let candidates = byKey[parts(history.names.displayName(key: key))] else {
                 continue
             }
-            let timestamps = Set<HistoryTimestamp?>(
+            var timestamps = Set<HistoryTimestamp?>(
                 AcknowledgedWrites(number, history).known
                     .filter { !history.operationAtRow($0.row).isUnacknowledged }.map {
                         $0.timestamp
                     }
             )
+            // A write whose client timed out can lose with the acknowledged ones before it.
+            var regionsWithOpenWrites: Set<RegionRank?> = []
+            if keysWithLosses.contains(key) {
+                timestamps.formUnion(
+                    history.applied[number].map { history.replicaApplyRecord(at: $0).timestamp }
+                )
+                // A node that is killed before it applies such a write records no version of it.
+                regionsWithOpenWrites = Set(
+                    history.operations[number].map(history.operationAtRow)
+                        .filter { $0.kind.isWrite && $0.outcome == .open }.map(\.region)
+                )
+            }
             // A table that was created again has a suffix in the history, as in `shop (2)`.
             let table = String(history.names.displayName(tableOf: key).prefix { $0 != " " })
             let found = candidates.filter {
-                conflicts[$0].table == table && timestamps.contains(conflicts[$0].conflict?.loser)
+                let loser = conflicts[$0].conflict?.loser
+                return conflicts[$0].table == table
+                    && (timestamps.contains(loser) || regionsWithOpenWrites.contains(loser?.region))
             }
             guard let first = found.first else { continue }
             matched.formUnion(found)
             (examples[key], tables[history.names.tableNumber(of: key)]) = (conflicts[first], table)
         }
-        let losses = history.findLostWrites()
-        // A write without a winner is still being replicated.
-        let lost = losses.writes.filter { $0.winner != nil }
         let recorded = LostWriteExplainer(history: history, requests: self.requests).explainLosses(
             lost
         )

@@ -27,7 +27,7 @@ extension RecordedFault {
         case .disk: .disks
         case .clock: .clocks
         case .pauseReplication, .denyReplication, .pauseIndex, .pauseStream, .other: .background
-        case .control: .nothing
+        case .control, .surge: .nothing
         }
     }
 

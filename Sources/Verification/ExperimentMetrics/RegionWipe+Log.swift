@@ -4,14 +4,19 @@ import History
 extension RegionWipe {
     /// Finds the faults that erased every copy of a region's data.
     ///
-    /// Such a fault, with the wipes that overlap it, erases every node that applied a write.
+    /// Such a fault, with the wipes that overlap it, erases every member that applied a write.
     static func findAll(in log: ExperimentRunLog, names: HistoryStringTable) -> [RegionWipe] {
         // The simulator postpones a wipe until it loses nothing.
         let faults = log.isSimulated ? [] : log.outages(names: names).filter { $0.fault.wipes }
         guard !faults.isEmpty else { return [] }
-        let cluster = log.applyingNodes(names: names)
+        let applying = log.applyingNodes(names: names)
         return faults.flatMap { fault in
             let active = faults.filter { $0.from <= fault.from && fault.from <= $0.until ?? .max }
+            let cluster = applying.map { region in
+                let members = fault.fault.membership.first { $0.name == region.name }?.nodes
+                let nodes = region.nodes.filter { members?.contains($0) ?? true }
+                return RecordedFault.Region(name: region.name, nodes: nodes)
+            }
             let sum = RecordedFault(
                 .kill,
                 nodes: active.flatMap { $0.fault.nodes },

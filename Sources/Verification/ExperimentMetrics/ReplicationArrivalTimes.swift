@@ -49,7 +49,7 @@ struct ReplicationArrivalTimes: Sendable {
         bug: MeterBug?
     ) {
         let regionCount = history.names.regions.count
-        let homes = ReplicaCreationTimes(history, regionCount)
+        let replicas = ReplicaLifetimes(history)
         for key in 0..<history.keyCount {
             let writes = AcknowledgedWrites(key, history)
             self.unmatchedWrites += writes.unmatched.map { history.operationAtRow($0).returnedAt }
@@ -73,23 +73,25 @@ struct ReplicationArrivalTimes: Sendable {
                 let operation = history.operationAtRow(row)
                 let from = operation.region
                 for to in 0..<regionCount where to != Int(from) {
-                    guard homes.hasReplica(operation.key, in: to, since: operation.returnedAt)
-                    else {
-                        continue
-                    }
                     let route = ReplicationRoute(from: from, to: RegionRank(to))
+                    let start = operation.returnedAt
+                    guard
+                        let end = replicas.end(
+                            ofReplicaWith: operation.key,
+                            in: route.to,
+                            at: start
+                        )
+                    else { continue }
+                    // A replica may apply the write before the client gets its response, and the
+                    // wait for a replica ends when that replica is deleted.
+                    let endOfWait = { (times: VersionArrivalTimes) in
+                        max(start, min(end, times.arrivalTime(of: timestamp, route: route)))
+                    }
                     let trace = WriteReplicationTiming(
                         row: row,
-                        acknowledged: operation.returnedAt,
-                        // A replica may apply the write before the client gets its response.
-                        arrived: max(
-                            keyArrivals.arrivalTime(of: timestamp, route: route),
-                            operation.returnedAt
-                        ),
-                        visible: max(
-                            keyVisibility.arrivalTime(of: timestamp, route: route),
-                            operation.returnedAt
-                        )
+                        acknowledged: start,
+                        arrived: endOfWait(keyArrivals),
+                        visible: endOfWait(keyVisibility)
                     )
                     // A disassociation ends replication, so some writes are not meant to arrive.
                     let isOwed =
@@ -205,52 +207,5 @@ private struct VersionArrivalTimes {
             orSame ? $0.timestamp < timestamp : $0.timestamp <= timestamp
         }
         return index < known.count ? known[index].time : .max
-    }
-}
-
-/// Which regions hold a table, and since when.
-private struct ReplicaCreationTimes {
-    private var since: [UInt32: [HistoryTime]] = [:]
-    private let names: HistoryStringTable
-
-    init(_ history: HistoryIndex, _ regionCount: Int) {
-        self.names = history.names
-        for (creation, _) in history.evidence.creations {
-            self.recordCreation(
-                table: creation.table.number,
-                region: Int(creation.region),
-                time: creation.time,
-                regionCount: regionCount
-            )
-        }
-        // Without a creation record, the region had the table when the history began.
-        for record in history.evidence.applied {
-            let table = history.names.tableNumber(of: record.key)
-            let isKnown = self.since[table].map { $0[Int(record.region)] != .max } ?? false
-            if !isKnown {
-                self.recordCreation(
-                    table: table,
-                    region: Int(record.region),
-                    time: 0,
-                    regionCount: regionCount
-                )
-            }
-        }
-    }
-
-    private mutating func recordCreation(
-        table: UInt32,
-        region: Int,
-        time: HistoryTime,
-        regionCount: Int
-    ) {
-        var times = self.since[table] ?? [HistoryTime](repeating: .max, count: regionCount)
-        times[region] = min(times[region], time)
-        self.since[table] = times
-    }
-
-    func hasReplica(_ key: InternedKey, in region: Int, since time: HistoryTime) -> Bool {
-        guard let times = self.since[self.names.tableNumber(of: key)] else { return false }
-        return times[region] <= time
     }
 }

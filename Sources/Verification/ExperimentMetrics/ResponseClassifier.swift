@@ -31,7 +31,8 @@ public struct ResponseClassifier: Sendable {
         case .fail(let rejection):
             return self.classifyError(rejection.error, id: rejection.id, names: names)
         case .info(let info): return self.classifyError(info.error, id: info.id, names: names)
-        case .row, .responseDropped, .abandoned, .disassociate, .apply, .delivery, .final, .settled,
+        case .row, .responseDropped, .abandoned, .disassociate, .replicaDeletion, .regions, .apply,
+            .delivery, .final, .settled,
             .fault,
             .heal, .note:
             break

@@ -23,7 +23,7 @@ extension RunMeasurements {
                 ? self.measureDowntimes(subject).flatMap(\.periods)
                 : self.customerView(for: subject).errorWindows(subject)
             return periods.filter { $0.length > allowed }.map { $0.from + expectation.limit }.min()
-        case .converged: return self.healedAt.map { $0 + expectation.limit }
+        case .converged, .recovered: return self.healedAt.map { $0 + expectation.limit }
         default: return nil
         }
     }

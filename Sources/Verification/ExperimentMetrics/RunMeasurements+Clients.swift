@@ -2,11 +2,12 @@ import History
 
 /// Client-side metrics.
 extension RunMeasurements {
-    /// Returns the rank of the selected region, or all ranks if none is selected.
+    /// Returns the ranks that have had the selected name, or all ranks if none is selected.
     func selectedRegions(_ subject: MetricSelector) -> [RegionRank] {
         let all = self.names.regions.indices
         guard let name = subject.region else { return all.map { RegionRank($0) } }
-        return all.filter { self.names.regions[$0] == name }.map { RegionRank($0) }
+        let names = self.names.regions.map(HistoryRegions.originalName)
+        return all.filter { names[$0] == name }.map { RegionRank($0) }
     }
 
     func attempts(in region: RegionRank) -> [ClientAttempt] {

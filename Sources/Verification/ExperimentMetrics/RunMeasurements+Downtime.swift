@@ -92,12 +92,16 @@ extension RunMeasurements {
         guard !subject.isOverall else { return self.overallImpairedTime(subject.metric) }
         var worst: HistoryTime?
         var isOver = true
+        // A region that was removed and added again has a rank for each of its lives.
+        var totals: [String: HistoryTime] = [:]
         for region in self.selectedRegions(subject)
         where self.attempts.contains(where: {
             $0.region == region && self.overlapsFault($0, andAfter: 0)
         }) {
             let windows = self.impairedPeriods(subject.metric, in: region)
-            let length = windows.reduce(0) { $0 + $1.length }
+            let name = HistoryRegions.originalName(of: self.names.regions[Int(region)])
+            let length = windows.reduce(totals[name] ?? 0) { $0 + $1.length }
+            totals[name] = length
             if length >= worst ?? 0 {
                 worst = length
                 isOver = windows.last.map { self.hasRecovered(after: $0, in: region) } ?? true

@@ -19,12 +19,14 @@ extension RunMeasurements {
     }
 
     /// The RPO that a failure at the worst moment of the run would have had.
-    func exposure(_ subject: MetricSelector) -> MetricReading {
+    func exposure(_ subject: MetricSelector, since start: HistoryTime = 0) -> MetricReading {
         let reading = self.greatestBacklog(subject) { _, writes in
             // The count peaks at an acknowledgement, and the age just before an arrival.
-            subject.unit == .count
+            let peaks =
+                subject.unit == .count
                 ? writes.map(\.acknowledged)
                 : writes.map { min(max($0.arrived, 1) - 1, self.span.until) }.sorted()
+            return peaks.map { max($0, start) }
         }
         guard let value = reading.value, self.unreplicatedCount > 0 else { return reading }
         return .atLeast(value, Self.unreplicatedReason)

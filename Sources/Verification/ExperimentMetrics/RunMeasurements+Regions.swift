@@ -15,7 +15,8 @@ extension RunMeasurements {
     }
 
     private func isRouteSelected(_ route: ReplicationRoute, by subject: MetricSelector) -> Bool {
-        let (from, to) = (self.names.regions[Int(route.from)], self.names.regions[Int(route.to)])
+        let from = HistoryRegions.originalName(of: self.names.regions[Int(route.from)])
+        let to = HistoryRegions.originalName(of: self.names.regions[Int(route.to)])
         return subject.region ?? from == from && subject.destination ?? to == to
     }
 

@@ -105,8 +105,7 @@ public struct RunMeasurements: Sendable {
         let times = attempts.map { HistoryInterval($0.start, $0.end) } + (calls ?? []).map(\.span)
         let outages =
             (outages ?? log.outages(names: names)).combiningConcurrentFaults()
-            .filter { $0.until ?? .max >= since }
-            + (observation.controlPeriod.map { [Outage(control: $0)] } ?? [])
+            .filter { $0.until ?? .max >= since } + observation.periodsWithoutFault
         let history = HistoryIndex(log.evidence, names)
         let start = max(since, times.map(\.from).min() ?? log.evidence.startsAt)
         // Clients may keep sending after every recording process has stopped.
@@ -314,7 +313,7 @@ public struct RunMeasurements: Sendable {
         return .atLeast(value, reason)
     }
 
-    private func computeRawMetric(_ subject: MetricSelector) -> MetricReading {
+    func computeRawMetric(_ subject: MetricSelector) -> MetricReading {
         if self.isFromRouter(subject), let traffic = self.routedTraffic(for: subject) {
             return self.measureRouted(traffic, subject)
         }
@@ -367,6 +366,7 @@ public struct RunMeasurements: Sendable {
         case .failover, .failoverDetection, .failoverDecision, .failoverRedirection,
             .failoverRecovery:
             return self.customerView(for: subject).failoverTime(subject.metric)
+        case .goodput, .attempts, .recovered: return self.measureLoad(subject.metric)
         case .alarm:
             return self.alarms[subject.alarm ?? ""] ?? .unknown("the experiment has no such alarm")
         }

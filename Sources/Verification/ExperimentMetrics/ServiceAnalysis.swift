@@ -69,6 +69,7 @@ struct ServiceAnalysis: Sendable {
         if !traffic.isOngoing, stream.role != .detail, context.hasBaselineTime,
             stream.attempts.allSatisfy({ $0.end < context.faults.start })
         {
+            guard context.observation.includesProgramStart else { return }
             return self.noteIgnored(
                 stream.kind,
                 that: "the program sent only at its start",

@@ -16,7 +16,10 @@ public struct History: Sendable {
         self.names = HistoryStringTable(regions: header.regions)
     }
 
-    public mutating func append(_ event: HistoryEvent) { self.events.append(event) }
+    public mutating func append(_ event: HistoryEvent) {
+        if case .regions(let change) = event { self.names.regions = change.regions }
+        self.events.append(event)
+    }
 
     /// Parses a complete history.
     ///
@@ -57,7 +60,7 @@ public struct HistoryHeader: Equatable, Sendable {
     /// An identifier shared by all files of one recording.
     public var recording: String?
     public var topology: String?
-    /// The region names in rank order, which timestamps refer to.
+    /// The region names in rank order when the file began; ``History/names`` has the latest.
     public var regions: [String]
 
     public init(

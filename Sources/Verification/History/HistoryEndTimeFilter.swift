@@ -25,7 +25,7 @@ public struct HistoryEndTimeFilter: Sendable {
             return request.time <= self.time
         case .row(let row): return !self.latePages.contains(row.id)
         case .page(let end): return self.latePages.remove(end.id) == nil
-        case .table, .disassociate, .final, .settled, .note: return true
+        case .table, .disassociate, .replicaDeletion, .regions, .final, .settled, .note: return true
         }
     }
 }

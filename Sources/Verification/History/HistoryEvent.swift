@@ -1,4 +1,4 @@
-/// A region's position in the header's list, which breaks timestamp ties.
+/// A region's position in the list of regions, which breaks timestamp ties.
 public typealias RegionRank = UInt8
 
 /// Nanoseconds of the history's clock: virtual in a simulation, monotonic on a real machine.
@@ -28,6 +28,10 @@ public enum HistoryEvent: Equatable, Sendable {
     case table(TableCreationEvent)
     /// A region may have left a global table with its data.
     case disassociate(ReplicaDisassociation)
+    /// A region's replica of a global table is being deleted.
+    case replicaDeletion(ReplicaDeletion)
+    /// A region was added to the cluster or removed from it.
+    case regions(RegionListChange)
     /// One replica applied or skipped one version.
     case apply(ReplicaApplyEvent)
     /// A trigger's function received a change.

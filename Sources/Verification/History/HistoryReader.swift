@@ -1,7 +1,8 @@
 /// A streaming parser that emits a history event for each complete line.
 ///
 /// The first line must be the header. Every other line must be a complete event of a known type, in
-/// a region that the header names. Memory is bounded by one line plus the names.
+/// a region that the header or a `regions` line names. Memory is bounded by one line plus the
+/// names.
 public struct HistoryReader {
     /// The longest line, in bytes.
     public static let lineBytesMax = 1 << 20
@@ -15,20 +16,31 @@ public struct HistoryReader {
     private var hasHeader = false
     /// The header of the previous file, which this file must match.
     private var expected: HistoryHeader?
-    /// By rank.
+    /// The regions by rank, as this file currently names them.
     private var regions: [[UInt8]] = []
+    private var skipsLines = false
     private(set) var parser = HistoryLineParser()
     /// The beginning of a line whose end has not come.
     private var partial: [UInt8] = []
 
     public init() {}
 
+    /// Reads a header and then a later part of its file, without the `regions` lines in between.
+    ///
+    /// The regions of events are then only indexes into ``names``, which gains each unknown name.
+    public static func skippingLines() -> HistoryReader {
+        var reader = HistoryReader()
+        reader.skipsLines = true
+        return reader
+    }
+
     /// Reads another file of a history, such as a node's apply log, with the same interned names.
     ///
-    /// The files must name the same regions.
+    /// The files must agree on the rank of each region.
     public init(continuing former: HistoryReader) {
         self.names = former.names
-        self.expected = former.header
+        // A node that has just started has not written its header yet.
+        self.expected = former.hasHeader ? former.header : former.expected
     }
 
     /// Reads lines that end within these bytes and keeps the rest.
@@ -139,20 +151,7 @@ public struct HistoryReader {
                 "\"host\" must be \"simulation\" or \"gateway\", not \"\(host)\""
             )
         }
-        guard self.parser[.regions] == .names else {
-            throw HistoryLineError("\"regions\" is missing: list the region names in rank order")
-        }
-        let ranges = self.parser.list
-        guard ranges.count <= 256 else { throw HistoryLineError("more than 256 regions") }
-        var regions: [String] = []
-        for range in ranges {
-            let name = Array(self.parser.text[range])
-            guard !self.regions.contains(name) else {
-                throw HistoryLineError("a region appears twice in \"regions\"")
-            }
-            self.regions.append(name)
-            regions.append(String(decoding: name, as: UTF8.self))
-        }
+        let regions = try self.readRegionList()
         self.header = HistoryHeader(
             host: host,
             seed: self.readOptionalString(.seed),
@@ -160,24 +159,41 @@ public struct HistoryReader {
             topology: self.readOptionalString(.topology),
             regions: regions
         )
-        if let expected {
-            guard expected.regions == regions else {
-                throw HistoryLineError("\"regions\" differ from those of the first file")
-            }
-            guard self.header.isSameRecording(as: expected) else {
-                throw HistoryLineError(
-                    "this file and the first are from different recordings; check them separately"
-                )
-            }
-        } else {
-            self.names = HistoryStringTable(regions: regions)
+        try self.useRegions(regions, source: "the first file")
+        if let expected, !self.header.isSameRecording(as: expected) {
+            throw HistoryLineError(
+                "this file and the first are from different recordings; check them separately"
+            )
         }
         self.hasHeader = true
     }
 
+    private func readRegionList() throws(HistoryLineError) -> [String] {
+        guard self.parser[.regions] == .names else {
+            throw HistoryLineError("\"regions\" is missing: list the region names in rank order")
+        }
+        guard self.parser.list.count <= HistoryRegions.countMax else {
+            throw HistoryLineError("more than \(HistoryRegions.countMax) regions")
+        }
+        let regions = self.parser.list.map { String(decoding: self.parser.text[$0], as: UTF8.self) }
+        guard Set(regions).count == regions.count else {
+            throw HistoryLineError("a region appears twice in \"regions\"")
+        }
+        return regions
+    }
+
+    /// Makes the line's list the one that names refer to; `source` has the regions known so far.
+    private mutating func useRegions(_ regions: [String], source: String) throws(HistoryLineError) {
+        guard let merged = HistoryRegions.merge(self.names.regions, regions) else {
+            throw HistoryLineError("\"regions\" differ from those of \(source)")
+        }
+        self.names.regions = merged
+        self.regions = self.parser.list.map { Array(self.parser.text[$0]) }
+    }
+
     private enum LineType: String, CaseIterable {
         case invoke, ok, fail, info, unheard, left, ask, row, page, table, apply, delivery, final
-        case settled, fault, heal, note, disassociate
+        case settled, fault, heal, note, disassociate, drop, regions
     }
 
     private mutating func readEvent(type text: ArraySlice<UInt8>) throws(HistoryLineError)
@@ -222,20 +238,14 @@ public struct HistoryReader {
             let (id, last) = (try self.readNumber(.id), self.internOptionalField(.last))
             return .page(PageCompletion(id: id, last: last, time: try self.readRequiredTime()))
         case .settled: return .settled(try self.readRequiredTime())
-        case .table:
-            let name = try self.readTableName()
-            let region = try self.readRegion()
-            var origin: RegionRank?
-            if case .name = self.parser[.from] { origin = try self.readRegion(.from) }
-            var creation = TableCreationEvent(
-                name,
-                in: region,
-                from: origin,
-                time: try self.readRequiredTime()
-            )
-            creation.isPreloaded = self.readBool(.loaded)
-            creation.isStrong = self.readBool(.strong)
-            return .table(creation)
+        case .regions:
+            let regions = try self.readRegionList()
+            if !self.skipsLines { try self.useRegions(regions, source: "earlier lines") }
+            return .regions(RegionListChange(regions, time: try self.readRequiredTime()))
+        case .table: return .table(try self.readTableCreation())
+        case .drop:
+            let (name, region) = (try self.readTableName(), try self.readRegion())
+            return .replicaDeletion(.init(name, in: region, time: try self.readRequiredTime()))
         case .disassociate:
             let (name, region) = (try self.readTableName(), try self.readRegion())
             return .disassociate(.init(name, in: region, time: try self.readRequiredTime()))
@@ -251,6 +261,20 @@ public struct HistoryReader {
         }
     }
 
+    private mutating func readTableCreation() throws(HistoryLineError) -> TableCreationEvent {
+        let (name, region) = (try self.readTableName(), try self.readRegion())
+        var origin: RegionRank?
+        if case .name = self.parser[.from] { origin = try self.readRegion(.from) }
+        return TableCreationEvent(
+            name,
+            in: region,
+            from: origin,
+            isPreloaded: self.readBool(.loaded),
+            isStrong: self.readBool(.strong),
+            time: try self.readRequiredTime()
+        )
+    }
+
     private mutating func readFault() throws(HistoryLineError) -> HistoryAnnotation {
         var fault = HistoryAnnotation(self.internField(.text), time: self.time)
         fault.faultID = self.internOptionalField(.faultId)
@@ -258,9 +282,7 @@ public struct HistoryReader {
             let regions =
                 injected.regions + injected.wholeRegions + injected.downRegions
                 + injected.membership.map { $0.name }
-            if let unknown = regions.first(where: { !self.header.regions.contains($0) }) {
-                throw HistoryLineError("the header has no region \"\(unknown)\"")
-            }
+            for region in regions { _ = try self.rank(of: ArraySlice(region.utf8)) }
             fault.time = try self.readRequiredTime()
             fault.injected = injected
         } else if case .flag(let isHit) = self.parser[.hit] {
@@ -428,7 +450,8 @@ public struct HistoryReader {
     private func readTimestamp(_ field: HistoryField) throws(HistoryLineError) -> HistoryTimestamp?
     {
         guard case .timestamp(let timestamp) = self.parser[field] else { return nil }
-        guard Int(timestamp.region) < self.header.regions.count else {
+        // A node can receive a new region's write before it learns of that region.
+        guard Int(timestamp.region) < self.names.regions.count || self.skipsLines else {
             throw HistoryLineError(
                 "\(field.label) refers to region \(timestamp.region), which is not in the header"
             )
@@ -456,14 +479,23 @@ public struct HistoryReader {
         }
     }
 
-    func readRegion(_ field: HistoryField = .region) throws(HistoryLineError) -> RegionRank {
-        let name = self.parser.text[try self.byteRange(of: field)]
-        guard let rank = self.regions.firstIndex(where: { $0.elementsEqual(name) }) else {
-            throw HistoryLineError(
-                "the header has no region \"\(String(decoding: name, as: UTF8.self))\""
-            )
+    mutating func readRegion(_ field: HistoryField = .region) throws(HistoryLineError)
+        -> RegionRank
+    {
+        try self.rank(of: self.parser.text[try self.byteRange(of: field)])
+    }
+
+    private mutating func rank(of name: ArraySlice<UInt8>) throws(HistoryLineError) -> RegionRank {
+        if let rank = self.regions.firstIndex(where: { $0.elementsEqual(name) }) {
+            return RegionRank(rank)
         }
-        return RegionRank(rank)
+        let text = String(decoding: name, as: UTF8.self)
+        guard self.skipsLines, self.regions.count < HistoryRegions.countMax else {
+            throw HistoryLineError("the header has no region \"\(text)\"")
+        }
+        self.regions.append(Array(name))
+        self.names.regions.append(text)
+        return RegionRank(self.regions.count - 1)
     }
 
     private mutating func readKey() throws(HistoryLineError) -> InternedKey {

@@ -36,8 +36,8 @@ public struct InternedString: Hashable, Sendable {
 /// Numbers follow the order of first appearance, so they are deterministic. Names are arbitrary
 /// bytes.
 public struct HistoryStringTable: Sendable {
-    /// The region names, in rank order.
-    public let regions: [String]
+    /// The region names, in rank order; see ``HistoryRegions``.
+    public var regions: [String]
     private var tables = StringInterner()
     /// The table's number (4 bytes), then the key.
     private var keys = StringInterner()

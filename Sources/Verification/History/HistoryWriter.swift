@@ -7,10 +7,9 @@ public struct HistoryWriter: Sendable {
     private var bytes: [UInt8] = []
     private let host: HistoryRecorderKind
     private let clock: StaticString
-    private let regions: [[UInt8]]
+    private var regions: [[UInt8]] = []
 
     public init(header: HistoryHeader) {
-        self.regions = header.regions.map { Array($0.utf8) }
         self.host = header.host
         switch header.host {
         case .simulation: self.clock = "virtual"
@@ -25,12 +24,19 @@ public struct HistoryWriter: Sendable {
         for case (let name, let text?) in texts {
             self.appendField(name, text: ArraySlice(text.utf8))
         }
+        self.appendRegions(header.regions)
+        self.appendRaw("}\n")
+    }
+
+    /// Writes the list of regions, whose names the following lines use.
+    private mutating func appendRegions(_ regions: [String]) {
+        self.regions = regions.map { Array($0.utf8) }
         self.appendRaw(",\"regions\":[")
-        for (rank, region) in header.regions.enumerated() {
+        for (rank, region) in self.regions.enumerated() {
             if rank > 0 { self.bytes.append(UInt8(ascii: ",")) }
-            self.appendString(Array(region.utf8)[...])
+            self.appendString(region[...])
         }
-        self.appendRaw("]}\n")
+        self.appendRaw("]")
     }
 
     public var pendingBytes: Int { self.bytes.count }
@@ -79,16 +85,16 @@ public struct HistoryWriter: Sendable {
         case .settled(let time):
             self.appendRaw("{\"type\":\"settled\"")
             self.appendField(self.clock, time)
-        case .table(let creation):
-            self.appendRaw("{\"type\":\"table\"")
-            self.appendField("region", text: self.regionName(creation.region))
-            self.appendField("table", text: names.byteSlice(creation.table))
-            if let origin = creation.origin {
-                self.appendField("from", text: self.regionName(origin))
-            }
-            if creation.isPreloaded { self.appendRaw(",\"loaded\":true") }
-            if creation.isStrong { self.appendRaw(",\"strong\":true") }
-            self.appendField(self.clock, creation.time)
+        case .regions(let change):
+            self.appendRaw("{\"type\":\"regions\"")
+            self.appendRegions(change.regions)
+            self.appendField(self.clock, change.time)
+        case .table(let creation): self.appendTableCreation(creation, names: names)
+        case .replicaDeletion(let request):
+            self.appendRaw("{\"type\":\"drop\"")
+            self.appendField("region", text: self.regionName(request.region))
+            self.appendField("table", text: names.byteSlice(request.table))
+            self.appendField(self.clock, request.time)
         case .disassociate(let request):
             self.appendRaw("{\"type\":\"disassociate\"")
             self.appendField("region", text: self.regionName(request.region))
@@ -108,6 +114,19 @@ public struct HistoryWriter: Sendable {
         case .note(let note): self.appendAnnotation(type: "note", note, names: names)
         }
         self.appendRaw("}\n")
+    }
+
+    private mutating func appendTableCreation(
+        _ creation: TableCreationEvent,
+        names: HistoryStringTable
+    ) {
+        self.appendRaw("{\"type\":\"table\"")
+        self.appendField("region", text: self.regionName(creation.region))
+        self.appendField("table", text: names.byteSlice(creation.table))
+        if let origin = creation.origin { self.appendField("from", text: self.regionName(origin)) }
+        if creation.isPreloaded { self.appendRaw(",\"loaded\":true") }
+        if creation.isStrong { self.appendRaw(",\"strong\":true") }
+        self.appendField(self.clock, creation.time)
     }
 
     private mutating func appendInvocation(
@@ -246,7 +265,7 @@ public struct HistoryWriter: Sendable {
     }
 
     private func regionName(_ rank: RegionRank) -> ArraySlice<UInt8> {
-        precondition(Int(rank) < self.regions.count, "a region that the header does not name")
+        precondition(Int(rank) < self.regions.count, "a region that the file does not name")
         return self.regions[Int(rank)][...]
     }
 

@@ -16,6 +16,8 @@ public struct RecordedFault: Codable, Equatable, Sendable {
         case emptyDNS = "empty-dns"
         /// An operator switched a region's routing control off, and nothing failed.
         case evacuation
+        /// More customers came for a time, and nothing failed.
+        case surge
         /// The period that a scenario without faults measures.
         case control
         /// A simulated event without a real counterpart, or a title that names no known kind.
@@ -27,7 +29,7 @@ public struct RecordedFault: Codable, Equatable, Sendable {
             case .kill, .restart, .freeze: true
             case .partition, .slow, .clock, .disk, .endpoint, .request, .regionDown,
                 .pauseReplication, .denyReplication, .pauseIndex, .pauseStream, .emptyDNS,
-                .evacuation, .control, .other:
+                .evacuation, .surge, .control, .other:
                 false
             }
         }
@@ -39,7 +41,7 @@ public struct RecordedFault: Codable, Equatable, Sendable {
             case .partition: .cut
             case .slow: .slow
             case .clock, .disk, .endpoint, .request, .pauseReplication, .denyReplication,
-                .pauseIndex, .pauseStream, .emptyDNS, .evacuation, .control, .other:
+                .pauseIndex, .pauseStream, .emptyDNS, .evacuation, .surge, .control, .other:
                 nil
             }
         }

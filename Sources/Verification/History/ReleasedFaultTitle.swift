@@ -38,7 +38,7 @@ struct ReleasedFaultTitle {
             return RecordedFault(kind, shape: self.shape, wholeRegions: named, in: self.cluster)
         case .request, .pauseIndex, .pauseStream, .other:
             return RecordedFault(kind, wholeRegions: named.isEmpty ? all : named, in: self.cluster)
-        case .emptyDNS, .evacuation, .control:
+        case .emptyDNS, .evacuation, .surge, .control:
             return RecordedFault(kind, wholeRegions: named, in: self.cluster)
         }
     }

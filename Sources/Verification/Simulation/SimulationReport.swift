@@ -119,6 +119,7 @@ public struct SimulationReport: Sendable {
     public var cacheMisses = 0
     /// The global endpoint's report, or nil without one.
     public var routes: GlobalEndpointReport?
+    public var customers: CustomerReport?
     public var frames: UInt64 = 0
     public var turns: UInt64 = 0
     public var traceHash: UInt64 = 0
@@ -192,6 +193,7 @@ public enum Simulator {
         report.cacheHits = run.caches?.hits ?? []
         report.cacheMisses = run.caches?.misses.count ?? 0
         report.routes = run.clients.globalEndpoint?.report
+        report.customers = run.clients.customers?.report
         report.recording = run.finishRecording()
         report.rngChecksum = run.rngChecksum()
         report.traceHash = run.world.trace.hash ^ report.rngChecksum

@@ -189,6 +189,9 @@ final class SimulationRun: SimulationObserver {
         self.clients.globalEndpoint = self.scenario.globalEndpoint.map {
             SimulatedGlobalEndpoint($0, self.clients, seed: self.scenario.seeds.run)
         }
+        self.clients.customers = self.scenario.customers.map {
+            SimulatedCustomers($0, self.clients, seed: self.scenario.seeds.run)
+        }
         self.clients.start()
         self.injector.start()
         self.scheduleIndexChanges()
@@ -205,6 +208,10 @@ final class SimulationRun: SimulationObserver {
         while let timeoutProbe, timeoutProbe.result == nil, !self.hasFailed {
             self.advanceTime(by: TimeoutExpiryProbe.pause)
         }
+        while self.clients.customers?.needsWatching == true, !self.world.isStopped {
+            self.advanceTime(by: .seconds(2))
+        }
+        self.clients.customers?.stop()
     }
 
     // MARK: Operators

@@ -78,7 +78,7 @@ private func rejection(_ line: String) -> UsageError? {
     @Test(
         "a task that is not a command gets the command that does it",
         arguments: [
-            ("logs", "atoll requests"), ("logs", "nodes/*/node.log"),
+            ("log", "\"logs\""), ("clusters", "\"cluster list\""),
             ("dashboard", "http://127.0.0.1:8090"), ("failover a", "atoll run -- PROGRAM"),
             ("failover", "atoll fault region-down REGION"),
             ("partition a b --for 5s", "atoll fault partition a b --for 5s\n"),

@@ -97,7 +97,7 @@ struct TopologyCommandTests {
         #expect(
             topology.table == """
                 pair  (pair.yaml)
-                  replication factor 1, 4 partitions per table, durability disk, \
+                  replication factor 1, 8 partitions per table, durability disk, \
                 timestamps hybrid
                   gateway http://127.0.0.1:8000, control port 8090, default region us-east-1
                   added replication lag: 300ms to 2.5s

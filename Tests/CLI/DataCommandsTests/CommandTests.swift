@@ -26,25 +26,6 @@ import Testing
         }
     }
 
-    @Test("names and values of a filter get placeholders") func filter() throws {
-        let json = try ExportFilterBuilder.makeSpecification(
-            where: #"year != -1.5 and not (begins_with("a b".c[2], 'it''s') OR year IN (true))"#,
-            select: "year, size"
-        )
-        let names: JSONValue = ["#n0": "year", "#n1": "a b", "#n2": "c", "#n3": "size"]
-        let values: JSONValue = [":v0": ["N": "-1.5"], ":v1": ["S": "it's"], ":v2": ["BOOL": true]]
-        #expect(
-            json?["FilterExpression"]
-                == "#n0 <> :v0 and not (begins_with(#n1.#n2[2], :v1) OR #n0 IN (:v2))"
-        )
-        #expect(json?["ProjectionExpression"] == "#n0, #n3")
-        #expect(json?["ExpressionAttributeNames"] == names)
-        #expect(json?["ExpressionAttributeValues"] == values)
-        #expect(throws: ClusterError.self) {
-            try ExportFilterBuilder.makeSpecification(where: "a = 'b", select: nil)
-        }
-    }
-
     @Test("the backup list shows retention limits, job errors and unknown values")
     func list() throws {
         var list = BackupList { $0.limitBytes = 4_000_000 }

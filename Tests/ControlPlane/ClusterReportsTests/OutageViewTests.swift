@@ -45,8 +45,8 @@ import Testing
             OutageView(self.outage, .plain).text == """
                 Outage 2 (ongoing, as of 12.0 s): region-down us-east-1 dead
                   RTO           ≥ 12.0 s  service had not returned
-                  RPO           38 ms     age of the oldest unreplicated write
-                  Unreplicated  3         acknowledged writes not yet replicated
+                  RPO           38 ms     age of the oldest unreplicated write at the fault
+                  Unreplicated  3         acknowledged writes not replicated at the fault
                   Lost          unknown   not healed yet
                   Clients of us-east-1 moved to eu-west-1 at 2.5 s (noticed at 1.0 s).
 

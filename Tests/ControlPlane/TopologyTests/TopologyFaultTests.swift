@@ -170,18 +170,6 @@ struct TopologyFaultTests {
                 + "rename one of the regions"
         ),
         FaultCase(
-            "regions: [{name: mars, nodes: 2}]",
-            "1: replication-factor is 3 (the default) and region 'mars' has 2 nodes; expected at "
-                + "most the node count of the smallest region"
-        ),
-        FaultCase(
-            head + "replication-factor: 4",
-            "2: replication-factor is 4 and region 'us-east-1' has 3 nodes; expected at most the "
-                + "node count of the smallest region",
-            "2: replication-factor is 4 and region 'eu-west-1' has 3 nodes; expected at most the "
-                + "node count of the smallest region"
-        ),
-        FaultCase(
             head + "replication-factor: three",
             "2: replication-factor is 'three'; expected a whole number from 1 to 7"
         ),
@@ -192,7 +180,7 @@ struct TopologyFaultTests {
         FaultCase(
             "regions: [{name: mars, nodes: 64}, {name: venus, nodes: 64}, {name: earth, nodes: 64},"
                 + " {name: io, nodes: 64}, {name: moon, nodes: 64}]\n"
-                + "network: {latency: none}\nports: {peers: 9000}",
+                + "network: {latency: none}",
             "1: 320 nodes; expected at most 256"
         ),
     ]

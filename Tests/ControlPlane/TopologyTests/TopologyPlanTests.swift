@@ -146,23 +146,52 @@ struct TopologyPlanTests {
         }
     }
 
-    @Test("node changes that violate the replication factor, zones or limits are rejected")
+    @Test("node changes that violate zones or limits are rejected")
     func rejections() throws {
         var cluster = try Cluster("regions: [us]")
-        #expect(cluster.removing("us-a").reasons.contains("2 nodes, and replication-factor is 3"))
         #expect(cluster.removing("us-x").reasons == "there is no node us-x")
         #expect(cluster.adding(zone: "A1").reasons.contains("is not a valid zone name"))
         #expect(
             cluster.adding(TopologyLimits.nodesPerRegionMax - 2).reasons.contains("the limit is")
         )
         cluster.begin(cluster.adding())
-        #expect(
-            cluster.removing("us-a").rejections.count == 1,
-            "who is still joining holds nothing"
-        )
         cluster.membership.setState(of: "us-a2", to: .member)
         #expect(cluster.removing("us-a").rejections == [])
         #expect(cluster.removing("us-b").reasons.contains("last node of zone b"))
+    }
+
+    @Test("replicas follow the nodes across the replication factor, down to the last node")
+    func smallRegions() throws {
+        var cluster = try Cluster("regions: [us]")
+        #expect(
+            cluster.removing("us-a").steps == "us-a leaves, replicas per partition go from 3 to 2"
+        )
+        cluster.finish(cluster.removing("us-a"))
+        cluster.finish(cluster.removing("us-b"))
+        #expect(cluster.membership.replicaCount(in: "us") == 1)
+        #expect(cluster.removing("us-c").reasons == "us-c is the last node of us")
+        #expect(cluster.adding(3).steps.hasSuffix("replicas per partition go from 1 to 3"))
+    }
+
+    @Test("aborting all joins of a small region keeps none of the new nodes")
+    func abortingSeveralJoins() throws {
+        var cluster = try Cluster("regions: [{name: us, nodes: 1}]")
+        cluster.begin(cluster.adding(2))
+        for node in ["us-b", "us-c"] { cluster.membership.abortJoin(node) }
+        #expect(cluster.membership.nodes.filter(\.stays).map(\.name) == ["us-a"])
+    }
+
+    @Test("a cluster grows to its limit without a port key, and no node's ports change")
+    func portsWhileGrowing() throws {
+        let names = ["us", "eu", "ap", "sa"]
+        var cluster = try Cluster("regions: [us, eu, ap, sa]\ndax: on\nglobal-endpoint: on")
+        for region in names {
+            let before = cluster.topology.nodes
+            cluster.finish(cluster.adding(TopologyLimits.nodesPerRegionMax - 3, to: region))
+            #expect(cluster.topology.nodes.starts(with: before))
+        }
+        let ports = cluster.topology.nodes.flatMap { [$0.clientPort, $0.peerPort] }
+        #expect(ports.sorted() == Array(8100..<8300) + Array(10_400..<10_712))
     }
 
     @Test("a file is matched by zones; a start leaves what was done by hand, until it is edited")
@@ -231,7 +260,7 @@ struct TopologyPlanTests {
             plan.rows == [
                 "link us ⇄ eu: 5ms, 40ms", "link ap → us: 5ms, 5ms, loss 1%",
                 "clock of eu: exact, +2s", "clock of ap-b: exact, 40ppm",
-                "partitions-per-table: 4, 8",
+                "partitions-per-table: automatic, 8",
             ]
         )
         #expect(plan.rejections == [] && plan.membership == cluster.membership)

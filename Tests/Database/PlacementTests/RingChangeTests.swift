@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    @Test("a removal is refused that takes copies or zones away") func rejections() {
+    @Test("a removal is refused that takes the last node or a needed zone away") func rejections() {
         func rejection(_ before: String, _ after: String, _ copies: Int) -> NodeRemovalRejection? {
             NodeRemovalRejection(
                 from: Self.members(before),
@@ -88,7 +88,8 @@ import Testing
         }
         #expect(rejection("abca", "abc", 3) == nil && rejection("abc", "ab", 2) == nil)
         #expect(rejection("abcd", "abc", 3) == nil && rejection("aaaa", "aaa", 3) == nil)
-        #expect(rejection("abc", "ab", 3) == .tooFewNodes(left: 2, copies: 3))
+        #expect(rejection("abc", "ab", 3) == nil && rejection("ab", "a", 3) == nil)
+        #expect(rejection("aab", "aa", 3) == .tooFewZones(left: 1, needed: 2))
         #expect(rejection("aabc", "aab", 3) == .tooFewZones(left: 2, needed: 3))
         #expect(rejection("a", "", 1) == .lastNode)
     }

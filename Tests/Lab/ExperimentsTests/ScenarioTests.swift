@@ -23,7 +23,7 @@ import Testing
     @Test("every built-in scenario replaces the steps", arguments: ScenarioCatalog.standardNames)
     func standard(name: String) throws {
         let plan = try self.plan(
-            Self.services + "router: api\nsteps: [{at: 1s, run: own}]",
+            Self.services + "router: api\nproduction: 100/s\nsteps: [{at: 1s, run: own}]",
             scenario: name
         )
         #expect(plan.steps.isEmpty == (name == "no-fault"))
@@ -75,13 +75,16 @@ import Testing
         #expect(throws: UsageError.self) { try self.plan(Self.program, set: values) }
     }
 
-    @Test("only a scenario that moves customers needs a router") func applicability() throws {
+    @Test("a scenario needs a router to move customers, and a rate to load them")
+    func applicability() throws {
         let plan = try self.plan(Self.program)
         let all = try ScenarioCatalog.resolve(["standard", "evacuation"])
         let moves = [
             "evacuation", "failover-in-partition", "failover-with-lag", "failover-with-skew",
         ]
-        #expect(all.filter { $0.inapplicableReason(for: plan) != nil }.map(\.name) == moves)
+        let needProduction = ["failover-with-surge", "short-outage", "throttled-replica"]
+        let inapplicable = all.filter { $0.inapplicableReason(for: plan) != nil }
+        #expect(inapplicable.map(\.name) == moves + needProduction)
     }
 
     @Test("only a fixed port prevents runs side by side") func obstacles() throws {

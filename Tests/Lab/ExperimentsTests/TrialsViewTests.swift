@@ -94,7 +94,7 @@ import Testing
     @Test("a pass lists what ran, and only --verbose has a warning in full") func warning() {
         let report = Self.report(.transient)
         let (short, full) = (self.render(report), self.render(report, isVerbose: true))
-        for part in ["! two winners: a read differs", "on one copy: 409", "--trial rivals-1"] {
+        for part in ["! two winners: a response differs", "on one copy: 409", "--trial rivals-1"] {
             #expect(short.contains(part) && full.contains(part))
         }
         for part in ["PutItem", "Fix: ", "rivals-2", "no second request"] {

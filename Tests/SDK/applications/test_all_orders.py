@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from conftest import BINARY
 from experiments.test_run import environment, run
+from sweeps import release_only, sweep
 
 from applications.test_answers import TABLE
 from applications.test_journeys import script
@@ -80,7 +81,7 @@ def lasting(report):
     }
 
 
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize("case", sweep(list(CASES), in_ci=4))
 def test_a_flaw_fails_under_its_name(tmp_path, case):
     journey, keys, expected = CASES[case]
     status, report = play(tmp_path, journey, **keys)
@@ -88,7 +89,7 @@ def test_a_flaw_fails_under_its_name(tmp_path, case):
     assert expected in lasting(report)
 
 
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize("case", sweep(list(CASES), in_ci=4))
 def test_a_sound_twin_passes_the_same_kind_of_trial(tmp_path, case):
     journey, keys, (_, kind) = CASES[case]
     status, report = play(tmp_path, journey, **keys | {"env": keys.get("env", {}) | {"SOUND": "1"}})
@@ -121,7 +122,7 @@ FUNCTIONS = {
 }
 
 
-@pytest.mark.parametrize("consistency", ["eventual", "strong"])
+@pytest.mark.parametrize("consistency", ["eventual", release_only("strong")])
 @pytest.mark.parametrize("mails", ["all", "own"])
 def test_a_stream_function_must_act_in_one_region(tmp_path, mails, consistency):
     plan = FUNCTIONS | {"template-parameters": {"Mails": mails}}
@@ -182,14 +183,14 @@ def test_hold_stops_before_the_last_delivery(tmp_path):
 
 
 def test_a_stale_read_warns_unless_it_must_be_fresh(tmp_path):
-    status, report = play(tmp_path, ["POST /stock/{n}", "GET /items/{n}"])
+    status, report = play(tmp_path, ["POST /items/{n}", "GET /items/{n}"])
     assert (status, [finding["class"] for finding in report["findings"]]) == (0, ["transient"])
-    status, report = play(tmp_path, ["POST /stock/{n}", {"call": "GET /items/{n}", "fresh": True}])
+    status, report = play(tmp_path, ["POST /items/{n}", {"call": "GET /items/{n}", "fresh": True}])
     assert (status, lasting(report)) == (1, {("read your writes", "move")})
 
 
 def test_a_read_that_counts_visits_in_the_background_is_still_a_read(tmp_path):
-    status, report = play(tmp_path, ["POST /stock/{n}", "GET /visited/{n}"])
+    status, report = play(tmp_path, ["POST /items/{n}", "GET /visited/{n}"])
     assert (status, [finding["class"] for finding in report["findings"]]) == (0, ["transient"])
 
 
@@ -223,10 +224,10 @@ def test_a_copy_that_does_not_survive_a_trial_fails_it(tmp_path, reaction, anoma
 
 
 def test_a_varying_order_is_inconclusive_until_the_step_allows_it(tmp_path):
-    status, report = play(tmp_path, ["POST /stock/{n}", final("GET /tags/{n}")])
+    status, report = play(tmp_path, ["POST /items/{n}", final("GET /tags/{n}")])
     assert status == 2
     assert 'unordered: ["$.tags"]' in report["reason"]
-    status, _ = play(tmp_path, ["POST /stock/{n}", final("GET /tags/{n}", unordered="$.tags")])
+    status, _ = play(tmp_path, ["POST /items/{n}", final("GET /tags/{n}", unordered="$.tags")])
     assert status == 0
 
 

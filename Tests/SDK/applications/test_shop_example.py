@@ -1,4 +1,4 @@
-"""The shop example as a new user meets it, and the repair of docs/how-to/applications.md."""
+"""The shop example as a new user meets it, and the repair of docs/reference/reports.md."""
 
 import json
 import os

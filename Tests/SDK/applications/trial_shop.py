@@ -14,11 +14,15 @@ import uuid
 import zlib
 
 import boto3
+from botocore.config import Config
+from botocore.exceptions import BotoCoreError
 
 REGION = os.environ["AWS_REGION"]
 REGIONS = ["us-east-1", "eu-west-1"]
 IS_SOUND = bool(os.environ.get("SOUND"))
 db = boto3.client("dynamodb")
+impatient = Config(connect_timeout=1, read_timeout=1, retries={"total_max_attempts": 1})
+home_db = boto3.client("dynamodb", REGIONS[0], config=impatient)
 Refused = db.exceptions.ConditionalCheckFailedException
 
 
@@ -50,9 +54,9 @@ def labelled(label):
     return db.query(TableName="shop", IndexName="by-label", KeyConditions=condition)["Items"]
 
 
-def post(url, **body):
+def post(url, timeout=5, **body):
     try:
-        with urllib.request.urlopen(url, json.dumps(body).encode(), 5) as response:
+        with urllib.request.urlopen(url, json.dumps(body).encode(), timeout) as response:
             return response.status, json.load(response)
     except urllib.error.HTTPError as error:
         return error.code, json.load(error)
@@ -67,6 +71,11 @@ def post_names(name, owner):
         put(name, "attribute_not_exists(pk)", owner=owner)
     except Refused:
         return 409, {}
+    return 201, {}
+
+
+def post_items(key):
+    put(key, count=1)
     return 201, {}
 
 
@@ -202,6 +211,69 @@ def post_sessions(key):
     expiry = {"expires": {"N": str(int(time.time()) + 1)}}
     db.put_item(TableName="shop", Item=item(key) | expiry)
     return 201, {}
+
+
+def post_holds(key):
+    expiry = {"expires": {"N": str(int(time.time()) + int(os.environ["TTL"]))}}
+    db.put_item(TableName="shop", Item=item(key + "hold" * IS_SOUND, state="held") | expiry)
+    return 201, {}
+
+
+def put_holds(key):
+    put(key, state="booked")
+    return 200, {}
+
+
+def post_transfers(key):
+    if IS_SOUND:
+        return post_carts(key)
+    put(key + "debit")
+    try:
+        put(key + "order")
+    except Exception:
+        db.delete_item(TableName="shop", Key=item(key + "debit"))
+        raise
+    return 201, {}
+
+
+def post_orders(key, state):
+    if IS_SOUND and REGIONS[0] != REGION:
+        return post(f"{os.environ['ATOLL_API_US_EAST_1_URL']}/orders/{key}/{state}")
+    if state == "placed":
+        put(key, state=state)
+        return 201, {}
+    placed = {"state": {"Value": {"S": "placed"}}}
+    try:
+        db.put_item(TableName="shop", Item=item(key, state=state), Expected=placed)
+    except Refused:
+        return 409, {}
+    return 200, {}
+
+
+def post_vouchers(key, owner):
+    region = "us-east-1" if os.environ.get("DIRECT") else REGION
+    try:
+        if region != REGION or REGIONS[0] == REGION:
+            home_db.put_item(
+                TableName="shop",
+                Item=item(key, owner=owner),
+                ConditionExpression="attribute_not_exists(pk)",
+            )
+            return 201, {}
+        return post(f"{os.environ['ATOLL_API_US_EAST_1_URL']}/vouchers/{key}/{owner}", timeout=1)
+    except home_db.exceptions.ConditionalCheckFailedException:
+        return 409, {}
+    except (OSError, BotoCoreError):
+        return (503, {}) if IS_SOUND else post_names(key, owner)
+
+
+def post_votes(key):
+    add(key + REGION)
+    return get_votes(key)
+
+
+def get_votes(key):
+    return 200, {"total": sum(count(key + region) for region in REGIONS)}
 
 
 def get_strict(key, reaction):

@@ -122,12 +122,12 @@ def test_exports_need_no_preparation_and_come_back_as_they_were(cluster):
     assert len(gzip.decompress((cluster.directory / "all.jsonl.gz").read_bytes()).splitlines()) == 2
     assert "--force" in failure(cluster, "table", "export", table, "all.jsonl.gz")
 
-    cluster.atoll("table", "export", table, "old.csv", "--where", "year < 1970", "--select", "name,pk")
-    with open(cluster.directory / "old.csv", newline="") as file:
-        assert list(csv.reader(file)) == [["pk", "name"], ["a", 'I, "me"\n']]
-    piped = cluster.atoll("table", "export", table, "-", "--format", "json", "--where", "name = 'x'").stdout
-    assert json.loads(piped) == {"pk": "b", "year": 1980, "name": "x"}
-    failure(cluster, "table", "export", table, "none.jsonl", "--where", "year <")
+    cluster.atoll("table", "export", table, "all.csv")
+    with open(cluster.directory / "all.csv", newline="") as file:
+        assert {row["pk"]: row["name"] for row in csv.DictReader(file)} == {"a": 'I, "me"\n', "b": "x"}
+    piped = cluster.atoll("table", "export", table, "-", "--format", "json").stdout
+    assert {"pk": "b", "year": 1980, "name": "x"} in map(json.loads, piped.splitlines())
+    failure(cluster, "table", "export", table, "none.jsonl", "--at", "1h ago")
     assert list(cluster.directory.glob("none*")) == [] and staged(cluster) == []
     assert cluster.json("backups", table)["windows"] == []
 

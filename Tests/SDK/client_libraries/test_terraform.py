@@ -1,4 +1,4 @@
-"""OpenTofu and the AWS provider apply the configuration of docs/how-to/terraform.md."""
+"""OpenTofu and the AWS provider apply the configuration of docs/how-to/imports.md."""
 
 import json
 import re
@@ -62,7 +62,7 @@ def test_global_tables_are_applied_and_changed_without_drift_and_destroyed(
     cluster_factory, tmp_path
 ):
     cluster = cluster_factory(text=regions_text(*REGIONS))
-    page = (ROOT / "docs/how-to/terraform.md").read_text()
+    page = (ROOT / "docs/how-to/imports.md").read_text()
     (example,) = re.findall(r"```hcl\n(.*?)```", page, re.DOTALL)
     invoices = (ROOT / "Tests" / "SDK" / "clients" / "invoices.tf").read_text()
     (tmp_path / "main.tf").write_text(example.replace("http://127.0.0.1:8000", cluster.endpoint))

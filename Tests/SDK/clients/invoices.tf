@@ -1,4 +1,4 @@
-# Use with the provider block in docs/how-to/terraform.md.
+# Use with the provider block in docs/how-to/imports.md.
 
 resource "aws_kms_key" "us" {
   multi_region        = true

@@ -124,7 +124,7 @@ def test_the_page_shows_what_is_printed(far):
     *shown_table, shown_notes = dict(sessions(page))["atoll lag"].split("\n", 3)
     assert {"p99", "backlog", "clocks"} <= set(table[0].split()) & set(shown_table[0].split())
     assert is_alike(notes, shown_notes) and max(map(len, table)) <= 100, printed
-    (trips,) = [line for line in shape(page) if line.startswith("round trips measured")]
+    (trips,) = [line for line in shape(page) if "round trips measured" in line]
     # A busy machine may take longer than was asked.
     assert trips in shape(far.output().replace("✗ ", "")), far.output()
 

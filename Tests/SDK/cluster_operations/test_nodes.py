@@ -104,8 +104,7 @@ def test_nodes_are_added_removed_and_replaced_under_load_and_no_request_fails(cl
     assert set(load.check()) == KEYS
 
 
-def test_what_zones_or_copies_forbid_is_refused(cluster):
-    assert "has 2 nodes, and replication-factor is 3" in refusal(cluster, "node", "remove", A)
+def test_what_zones_forbid_is_refused(cluster):
     assert f"Did you mean {US}?" in refusal(cluster, "node", "add", "us-east-2")
     assert "there is no node" in refusal(cluster, "node", "replace", f"{US}-d")
     change(cluster, "node", "add", US)

@@ -140,10 +140,10 @@ def test_a_large_cluster_lists_partitions_with_and_without_a_catalog_leader(clus
         [table] = wait_until(lambda: cluster.json("ring")["tables"])
         return [bool(partition["leader"]) for partition in table["partitions"]]
 
-    wait_until(lambda: leaders() == [True] * 4)
+    wait_until(lambda: leaders() == [True] * 16)
     for zone in "ab":
         cluster.fault("kill", f"{US}-{zone}")
-    wait_until(lambda: leaders() == [False] * 4)
+    wait_until(lambda: leaders() == [False] * 16)
 
 
 def counts(cluster, name):
@@ -165,7 +165,8 @@ def test_load_runs_in_its_own_table_until_it_is_stopped(small):
     small.heal()
     final = small.json("load", "--stop")
     assert small.client(US).scan(TableName="atoll-load")["Count"] > 0
-    assert not final["isRunning"] and small.json("load", "status") == final
+    # The result of the outage may still be measured after the load has stopped.
+    assert not final["isRunning"] and small.json("load", "status")["regions"] == final["regions"]
 
 
 def test_load_never_replaces_an_item_of_the_user(small):

@@ -66,7 +66,7 @@ def test_of_two_starts_one_wins(cluster):
         assert sorted(start.returncode for start in starts) == [0, 1], outputs
         (lost, won) = sorted(zip(starts, outputs), key=lambda start: -start[0].returncode)
         assert "is already running" in lost[1] or "is already starting" in lost[1]
-        assert "AWS_ENDPOINT_URL_DYNAMODB" in won[1]
+        assert "ready after" in won[1]
         assert len(cluster.processes()) == 3 and all(map(is_running, cluster.processes()))
     finally:
         cluster.atoll("down")

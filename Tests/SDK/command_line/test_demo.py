@@ -34,7 +34,7 @@ def shape(text):
     if "writes/s" in text:
         text = re.sub(r"LEADER|follower\b|dead|silent|·", "ROLE", text)
     # These demos check their own numbers, which depend on timing or on placement.
-    if "writes/s" in text or "A hot partition" in text:
+    if "writes/s" in text or "A hot partition" in text or "A retry storm" in text:
         text = re.sub(r"\b\d+\b|–", "#", text)
     return text.split()
 

@@ -31,6 +31,7 @@ PROMISES = {
     "strong-or-fast": {"run": r"(?s)PASS: .*eventual: lost > 0.*strong: "},
     "node-joins": {"ring locate": "leader", "node add": r"\d+ of \d+ replicas"},
     "leader-dies": {"ring": r"dead"},
+    "retry-storm": {"run": PASS},
     "hot-key": {"ring": r"(?m)% to .* [5-9]\d$"},
 }
 # These commands change nothing, and a reader repeats them until the traffic shows.

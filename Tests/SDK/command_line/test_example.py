@@ -59,6 +59,9 @@ def test_every_built_in_file_is_copied_and_valid(tmp_path, kind, folder):
     sources = sorted((ROOT / folder).glob("*.yaml"))
     assert sources
     assert example(tmp_path, "shop").returncode == 0
+    # The scenarios of load apply only to a file that has production's rate.
+    with (tmp_path / "shop/shop.yaml").open("a") as shop:
+        shop.write("production: 100/s\n")
     for source in sources:
         done = example(tmp_path, f"{kind}/{source.stem}", "--output", "mine/")
         assert done.returncode == 0, done.stderr

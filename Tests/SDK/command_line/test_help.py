@@ -1,4 +1,4 @@
-"""Help groups the commands by task, and refers to no file of the repository."""
+"""Help fits a screen, groups the commands by task, and refers to no file of the repository."""
 
 import re
 import subprocess
@@ -10,9 +10,9 @@ def atoll(*words):
     return subprocess.check_output([BINARY, *words], text=True)
 
 
-def groups():
+def groups(topic="all"):
     """The commands that `atoll help` lists under each heading."""
-    sections = re.findall(r"^(\S.*):\n((?:  .*\n)+)", atoll("help"), re.MULTILINE)
+    sections = re.findall(r"^(\S.*):\n((?:  .*\n)+)", atoll("help", *topic.split()), re.MULTILINE)
     return {
         heading: re.findall(r"^  ([a-z-]+(?: [a-z-]+)?) ", body, re.MULTILINE)
         for heading, body in sections
@@ -31,24 +31,28 @@ def test_every_command_is_in_exactly_one_group():
     assert {command.split()[0] for command in commands} == set(completions()) - {"help"}
 
 
-def test_the_overview_has_the_same_groups_and_fits_a_screen():
-    lines = atoll("--help").splitlines()
-    assert len(lines) <= 24 and max(map(len, lines)) <= 80
-    shown = {}
-    for line in lines[2:-2]:
-        if line.startswith(" "):
-            shown[next(reversed(shown))].add(line.split()[0])
-        else:
-            heading, names = re.fullmatch(r"(.*?)(?: \(also)?: (.*?)\)?", line).groups()
-            shown[heading] = set(names.split(", "))
-    assert shown == {
-        heading: {command.split()[0] for command in commands}
-        for heading, commands in groups().items()
-    }
+def test_the_overview_shows_the_three_uses_on_one_screen():
+    lines = atoll("help").splitlines()
+    assert lines == atoll("--help").splitlines() == atoll().splitlines()
+    assert len(lines) <= 30 and max(map(len, lines)) <= 80
+    shown, listed = groups(""), groups()
+    assert len(shown) == 3 and sum(map(len, shown.values())) <= 15
+    for heading, commands in shown.items():
+        assert set(commands) <= {command.split()[0] for command in listed[heading]}
 
 
-def test_help_refers_to_no_file_of_the_repository():
-    for commands in groups().values():
-        for command in commands:
-            text = atoll("help", *command.split())
-            assert not re.search(r"\b(docs|Sources|Tests|scripts)/", text), command
+def test_short_help_fits_a_screen_and_leads_to_the_other_options():
+    for command in sum(groups().values(), []):
+        brief, full = atoll(*command.split(), "--help"), atoll("help", *command.split())
+        lines = brief.splitlines()
+        assert len(lines) <= 24 and max(map(len, lines)) <= 100, brief
+        assert len(re.findall(r"^  -", brief, re.MULTILINE)) <= 6, brief
+        assert brief == full or f'"atoll help {command}"' in lines[-1], brief
+
+
+def test_help_refers_to_no_file_of_the_repository_and_no_tool_that_tests_atoll_itself():
+    assert "--zoo" in atoll("help", "sim")
+    for command in sum(groups().values(), []):
+        text = atoll("help", *command.split())
+        assert not re.search(r"\b(docs|Sources|Tests|scripts)/", text), command
+        assert not re.search(r"atoll sim|--zoo|--wild|--bug|swarm|refill|poison", text), command

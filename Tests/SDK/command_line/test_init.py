@@ -77,7 +77,7 @@ def test_a_template_without_its_code_is_used_and_the_check_names_the_code(tmp_pa
     (tmp_path / "template.yaml").write_text(TEMPLATE)
     printed = atoll(tmp_path, "init").stdout
     assert "api (from template.yaml)" in printed
-    assert "Next: atoll run atoll.yaml --all-orders" in printed
+    assert "Next: atoll test\n" in printed
     done = atoll(tmp_path, "run", "atoll.yaml", "--check")
     assert done.returncode == 2 and "items" in done.stderr
 

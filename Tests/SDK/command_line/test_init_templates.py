@@ -128,7 +128,7 @@ def test_the_check_accepts_the_draft_of_a_complete_project(tmp_path, generate, s
 def test_the_draft_for_a_consumer_meets_its_fault_and_gets_duplicates(tmp_path, kind):
     write(tmp_path / "template.yaml", consumer(kind, EVENTS[kind], table("cart"), Timeout=30))
     (tmp_path / "work.py").write_text(WORK)
-    assert "--all-orders" not in atoll(tmp_path, "init").stdout
+    assert "atoll test" not in atoll(tmp_path, "init").stdout
     path = tmp_path / "atoll.yaml"
     step = "  - {at: 0s, fault: request --effect duplicate-delivery --times 2 --for 4s}\n"
     path.write_text(path.read_text().replace("steps:\n", "steps:\n" + step))

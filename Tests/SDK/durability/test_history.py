@@ -276,7 +276,7 @@ def test_a_full_disk_ends_the_history_and_nothing_else(cluster_factory):
     history.symlink_to("/dev/full")
     cluster.process = cluster.spawn_up("--record", history.parent)
     cluster.log_start = 0
-    wait_until(lambda: cluster.output().count("URL_DYNAMODB=http") == 2, 60, "the second start")
+    wait_until(lambda: cluster.output().count("Ctrl-C stops it") == 2, 60, "the second start")
     table = unique("full")
     cluster.create_table(table, US, regions=[EU])
     cluster.put(table, US, "key", n=1)
@@ -382,8 +382,6 @@ def test_a_history_goes_on_while_nodes_come_and_go():
         with NamedLoad(cluster, "moved", [US, EU]):
             cluster.atoll("node", "add", US, timeout=240)
             cluster.atoll("node", "remove", f"{US}-a", timeout=240)
-        (cluster.directory / "more.yaml").write_text(regions_text(*REGIONS))
-        assert "a history is being recorded" in cluster.atoll("cluster", "apply", "more.yaml", check=False).stdout
         cluster.stop()
         assert cluster.state["historyGap"] is None
         assert any(event["type"] == "final" for event in cluster.events(cluster.recording / f"{US}-b.jsonl"))

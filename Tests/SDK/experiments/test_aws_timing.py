@@ -8,8 +8,9 @@ from conftest import ROOT, one_way_delays
 
 from experiments.test_run import run
 
-PAGE = (ROOT / "docs/reference/timing.md").read_text()
-ROWS = [line.strip("| ").split(" | ") for line in PAGE.splitlines() if line.startswith("| ")][1:]
+PAGE = (ROOT / "docs/reference/fidelity.md").read_text()
+TIMING = PAGE.split("\n## Timing\n")[1].partition("\n## ")[0]
+ROWS = [line.strip("| ").split(" | ") for line in TIMING.splitlines() if line.startswith("| ")][1:]
 AMERICA = ["us-east-1", "us-east-2", "us-west-2"]
 ATLANTIC = ["us-east-1", "eu-central-1", "eu-west-1"]
 WORLD = ["ap-northeast-1", "eu-west-1", "us-east-1"]

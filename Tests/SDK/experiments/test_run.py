@@ -17,7 +17,7 @@ from preloading import ALLOCATOR
 # Those on auto scaling have no seeds, and are in test_scaling.py; those that move clients to another
 # table, or disassociate a replica, run only for real, in test_run_tables.py and test_disassociation.py.
 EXPERIMENTS = [path for path in sorted((ROOT / "scripts" / "experiments").glob("*.yaml"))
-               if not any(word in path.read_text() for word in ("\nscaling:", "do: use", "do: disassociate"))]
+               if not any(word in path.read_text() for word in ("\nscaling:", "do: use", "do: disassociate", "\nproduction:"))]
 
 # A shop that counts its customers in one region, and goes elsewhere when that fails.
 SHOP = """
@@ -39,6 +39,7 @@ while time.monotonic() < end:
         time.sleep(0.02)
     except Exception:
         home = 1 - home
+time.sleep(float((sys.argv[2:] or [0])[0]))
 """
 
 TABLE = {"Table": {
@@ -308,7 +309,7 @@ def test_increments_beneath_a_losing_version_are_lost(place, browser):  # noqa: 
 ])
 def test_who_is_not_there_holds_nothing(place, browser, seconds, reason):  # noqa: F811
     """A program that ends before the fault, or that asks nothing while it lasts."""
-    program = f"python3 shop.py {seconds}" + ("" if seconds == "0.5" else "; sleep 600")
+    program = f"python3 shop.py {seconds}" + ("" if seconds == "0.5" else " 600")
     status, report = run(place, f"""
         regions: [us-east-1, eu-west-1]
         tables: [shop.json]

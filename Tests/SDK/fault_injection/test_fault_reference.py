@@ -13,11 +13,11 @@ COMMON_OPTIONS = ["--cluster NAME", "--json"]
 
 
 def shared(heading, page=PAGE):
-    return re.search(rf"^## {heading}\n(.*?)^## ", page, re.MULTILINE | re.DOTALL)[1]
+    return re.search(rf"^## {heading}\n(.*?)(?:^## |\Z)", page, re.MULTILINE | re.DOTALL)[1]
 
 
 TIMING, LEADER = shared("Timing"), shared("The leader as a target")
-SELECTORS = shared("Selectors", (ROOT / "docs/reference/request-effects.md").read_text())
+SELECTORS = shared("Selectors", (ROOT / "docs/how-to/request-faults.md").read_text())
 
 
 def fault_help(*words):
@@ -54,6 +54,6 @@ def test_every_effect_is_described():
     listed = re.search(
         r"--effect EFFECT (.*?) \(required\)", " ".join(fault_help("request").split())
     )
-    page = (ROOT / "docs/reference/request-effects.md").read_text()
+    page = (ROOT / "docs/how-to/request-faults.md").read_text()
     described = re.findall(r"^\| `([a-z-]+)` \|", shared("Effects", page), re.MULTILINE)
     assert described == re.split(", | or ", listed[1])

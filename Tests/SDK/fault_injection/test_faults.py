@@ -521,7 +521,7 @@ def test_detached(cluster_factory):
     done = cluster.atoll(
         "up", cluster.topology, "--port-offset", cluster.offset, "--detach")
     try:
-        assert "AWS_ENDPOINT_URL_DYNAMODB" in done.stdout and "atoll down stops it" in done.stdout
+        assert "atoll env" in done.stdout and "atoll down stops it" in done.stdout
         pids = cluster.processes()
         assert all(map(is_running, pids)) and len(pids) == 3
         assert cluster.client(US).list_tables()["TableNames"] == []

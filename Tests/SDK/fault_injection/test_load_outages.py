@@ -213,14 +213,20 @@ def test_a_regional_outage_agrees_with_the_ledgers(monkeypatch, fault, moves_cli
             <= outage["moves"][0]["at"]
         )
     start = outage["startedAt"]
-    assert figure(outage, "rto")["value"] == pytest.approx(client.downtime(start), abs=TOLERANCE)
-    assert (figure(outage, "rto")["value"] > 0.8) == ("silent" in fault)
+    # The worse of the two groups of clients counts, and the recipe's pauses can make it a range.
+    rto = figure(outage, "rto")["bounds"]
+    assert rto["min"] - TOLERANCE <= client.downtime(start) <= rto["max"] + TOLERANCE
+    assert (rto["min"] > 0.8) == ("silent" in fault)
     rpo = exact(outage, "rpo", "by time")
     assert rpo > 1 and rpo == pytest.approx(
         client.recovery_point(survivor_keys, start), abs=TOLERANCE
     )
     # Writes that were on the wire at the fault count as stranded, but some still arrive.
     stranded = count_stranded(before_heal, fault_time, survivor_names)
+    stranded += sum(
+        call["key"] not in survivor_keys and call.get("end", start + 1) <= start
+        for call in client.calls
+    )
     assert stranded > 50 and exact(outage, "rpo", "writes") == pytest.approx(stranded, rel=0.2)
     kept |= replaced_by(writes)
     lost = sum(is_confirmed(write) and write["write"] not in kept for write in writes)
@@ -253,7 +259,8 @@ def test_a_stopped_leader_is_replaced(cluster_factory, monkeypatch, is_crash):
         cluster.heal()
     outage = final(cluster)
     assert (outage["causes"][0]["fault"] is None) == is_crash
-    elections = live["elections"]
+    assert {row["table"] for row in live["elections"]} <= {"atoll-load", "ledger"}
+    elections = [row for row in live["elections"] if row["table"] == "atoll-load"]
     assert {row["partition"] for row in elections} == {n for n in before if before[n] == node}
     for row in elections:
         assert row["from"] == node != row["to"] and row["to"].startswith(US)
@@ -303,21 +310,15 @@ def test_overlapping_faults_have_one_result_and_clients_skip_a_failed_fallback(c
 
 
 def test_an_outage_that_was_not_watched_whole_has_no_exact_result(small):
-    small.atoll("load", "--failover")
-    small.atoll("load", "--stop")
-    small.atoll("fault", "pause-replication", US)
-    small.atoll("load", "--failover")
-    small.heal()
-    early = final(small)
-    assert all(one["value"] is None and "before the load" in one["why"] for one in early["figures"])
-
+    small.atoll("load")
     wait_for_writes(small, 30)
     small.atoll("fault", "region-down", US)
-    wait_for_outage(small, lambda one: one["measuredUntil"] > 0, number=2)
+    wait_for_outage(small, lambda one: one["measuredUntil"] > 0.5)
     small.atoll("load", "--stop")
-    stopped = final(small, 2)
-    assert all(figure(stopped, name)["why"] == "the load stopped" for name in ("rto", "lost"))
     small.heal()
+    stopped = final(small)
+    assert figure(stopped, "rto")["why"] == "some clients have not recovered"
+    assert exact(stopped, "lost") == 0
 
     small.atoll("load", "--failover")
     wait_for_writes(small, 30)
@@ -326,16 +327,47 @@ def test_an_outage_that_was_not_watched_whole_has_no_exact_result(small):
     small.stop(signal.SIGKILL)
     wait_until(lambda: not any(map(is_running, processes)))
     small.start()
-    assert status(small)["outages"][:2] == [early, stopped]
-    killed = final(small, 3)
+    assert status(small)["outages"][0] == stopped
+    killed = final(small, 2)
     assert all(figure(killed, name)["why"] == "the cluster stopped" for name in ("rto", "lost"))
-    assert not (small.cluster_directory / "load-trace").exists()
+    small.stop()
+    assert not (small.cluster_directory / "replica-trace").exists()
+
+
+def test_the_first_load_begins_without_a_failed_region(small):
+    small.atoll("fault", "region-down", EU, "--shape", "silent")
+    with ThreadPoolExecutor(3) as pool:
+        list(pool.map(lambda _: small.atoll("load", "--failover"), range(3)))
+    assert served_by(small) == {US: US}
+    wait_for_writes(small, 10)
+    small.heal()
+    wait_until(lambda: served_by(small) == {US: US, EU: EU}, 90)
+    assert "The load began during the outage." in final(small)["notes"]
+
+
+def test_a_region_that_leaves_is_owed_no_writes_and_has_no_clients(cluster_factory):
+    south = "sa-east-1"
+    cluster = cluster_factory(text=regions_text(US, EU, AP, south))
+    cluster.atoll("load", "--failover")
+    wait_for_writes(cluster, 30)
+    cluster.atoll("region", "remove", south)
+    cluster.atoll("fault", "region-down", US, "--shape", "silent")
+    with ThreadPoolExecutor(1) as pool:
+        removal = pool.submit(cluster.atoll, "region", "remove", EU)
+        wait_until(lambda: served_by(cluster) == {US: AP, AP: AP}, 60)
+        wait_for_writes(cluster, 150)
+        cluster.heal()
+        removal.result()
+    outage = final(cluster)
+    # Only the writes on the wire were unreplicated, and only a timeout passed without service.
+    assert exact(outage, "rpo", "writes") < 30 and exact(outage, "converged") >= 0
+    assert exact(outage, "rto") < outage["causes"][0]["until"] / 2
 
 
 def test_a_missing_trace_makes_the_data_figures_unknown(small):
     small.atoll("load", "--failover")
     wait_for_writes(small, 30)
-    for segment in (small.cluster_directory / "load-trace").glob(f"{EU}-a.*"):
+    for segment in (small.cluster_directory / "replica-trace").glob(f"{EU}-a.*"):
         segment.unlink()
     small.atoll("fault", "region-down", US, "--for", "2s")
     outage = final(small)

@@ -102,11 +102,8 @@ def write_misc(client, region):
     )
 
 
-@pytest.fixture(scope="module")
-def cluster():
-    cluster = Cluster(
-        text=regions_text(US, EU, network="{latency: none}"), options=("--record", "history")
-    )
+def cluster_with_conflicts(*options):
+    cluster = Cluster(text=regions_text(US, EU, network="{latency: none}"), options=options)
     try:
         cluster.create_table("shop", regions=[EU])
         cluster.create_table("work", regions=[EU])
@@ -136,6 +133,16 @@ def cluster():
         yield cluster
     finally:
         cluster.close()
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    yield from cluster_with_conflicts("--record", "history")
+
+
+@pytest.fixture
+def plain():
+    yield from cluster_with_conflicts()
 
 
 def conflicts(cluster, *options):
@@ -171,6 +178,15 @@ def test_conflicts_are_grouped_by_cause(cluster):
     assert conflicts(cluster)["total"] == report["total"] + 9
     missing = cluster.atoll("conflicts", "--table", "other")
     assert "no write to other " in missing.stdout and "there is no table other" in missing.stderr
+
+
+def test_a_plain_cluster_finds_the_causes_of_a_recording(cluster, plain):
+    def summary(report):
+        causes = [(cause["table"], cause["kind"], cause["text"]) for cause in report["causes"]]
+        return causes, report["discarded"], report["isDiscardedExact"], report["notes"]
+
+    assert summary(conflicts(plain)) == summary(conflicts(cluster))
+    assert CAUSES[0][1] in plain.atoll("conflicts").stdout
 
 
 def test_every_kind_of_request_is_explained(cluster):
@@ -224,7 +240,7 @@ def test_replaced_versions_count_as_discarded(cluster):
     assert f"{count - 43} lost writes ({count} discarded versions)" in printed.stdout
 
 
-def test_without_a_recording_no_expression_is_claimed(cluster):
+def test_without_its_requests_no_expression_is_claimed(cluster):
     """Restarts the cluster, whose ledger outlasts the recording; no later test may use it."""
     cluster.stop()
     cluster.options = ()
@@ -239,8 +255,8 @@ def test_without_a_recording_no_expression_is_claimed(cluster):
     assert ("loss", "email#*: lost 3 writes that differed in owner") in texts(report)
     assert not any(cause["operation"] or cause["conditionExpression"] for cause in report["causes"])
     printed = cluster.atoll("conflicts").stdout
-    assert report["discarded"] is None and "harmless" not in printed
-    assert "--record" in printed and not set("\x1b\u009b\u202e") & set(printed)
+    assert not report["isDiscardedExact"] and "harmless" not in printed
+    assert "no acknowledged request" in printed and not set("\x1b\u009b\u202e") & set(printed)
 
 
 def test_the_total_survives_a_split_and_a_restart():

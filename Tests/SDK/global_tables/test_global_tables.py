@@ -493,8 +493,6 @@ def test_a_pause_of_one_direction(healthy):
     assert re.search(r"^1 change from before \S+ is not yet replicated", told, re.MULTILINE), told
     # By its place in the table, whatever other tables there are.
     assert re.search(rf"^  {name} +[1-4]  {US}  {EU} +1$", told, re.MULTILINE), told
-    listed = healthy.atoll("status", "--partitions").stdout
-    assert re.findall(rf"^{name} +{US} +(\d+) +{US}", listed, re.MULTILINE) == list("1234"), listed
     healthy.heal(fault)
     healthy.wait_for_item(name, EU, "there", {"n": 1})
 

@@ -174,15 +174,12 @@ def test_no_source_of_credentials_remains(run, tmp_path, outside, share):
 
 
 def test_only_keep_credentials_reaches_the_outside(run, tmp_path, outside):
-    entries = {"exec": [BINARY, "exec"], "wrapped": [ROOT / "scripts/with-atoll"]}
-    for name, words in entries.items():
-        run(*words, "one.yaml", *witness(name), **USER_KEY)
-    assert seen(tmp_path) == dict.fromkeys(entries, CONFINED) and outside.requests == []
+    run(BINARY, "exec", "one.yaml", *witness("exec"), **USER_KEY)
+    assert seen(tmp_path) == {"exec": CONFINED} and outside.requests == []
     # The key now comes from the instance metadata.
-    for name, words in entries.items():
-        run(*words, "one.yaml", "--keep-credentials", *witness(name))
-        assert seen(tmp_path)[name]["key"] == KEY
-    assert sum("amazonaws.com:443" in request for request in outside.requests) == 4
+    run(BINARY, "exec", "one.yaml", "--keep-credentials", *witness("exec"))
+    assert seen(tmp_path)["exec"]["key"] == KEY
+    assert sum("amazonaws.com:443" in request for request in outside.requests) == 2
 
 
 REHEARSAL = """

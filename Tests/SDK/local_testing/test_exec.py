@@ -8,7 +8,6 @@ import sys
 import pytest
 from conftest import BINARY, ROOT, is_running, port_offset, regions_text, unique, wait_until
 
-WITH_ATOLL = ROOT / "scripts" / "with-atoll"
 REAL_KEY = {
     "AWS_ACCESS_KEY_ID": "AKIAIOSFODNN7EXAMPLE",
     "AWS_SECRET_ACCESS_KEY": "secret",
@@ -96,15 +95,13 @@ def test_a_local_file_overrides_a_built_in_topology(run, tmp_path):
     [
         ("exec one.yaml", REAL_KEY | {"AWS_PROFILE": "default"}, ISOLATED),
         ("exec one.yaml --keep-credentials --no-immediate", {}, "AKIAFILE None 1 CREATING"),
-        ("with-atoll --keep-credentials one.yaml", {}, "AKIAFILE None 1 CREATING"),
-        ("with-atoll one.yaml --immediate", REAL_KEY, ISOLATED),
         ("run plan.yaml --keep-credentials", REAL_KEY, "AKIAIOSFODNN7EXAMPLE token 1 CREATING"),
         ("run plan.yaml --immediate", REAL_KEY, ISOLATED),
     ],
 )
 def test_credentials_and_mode_of_each_entry_point(run, line, variables, expected):
     entry, *options = line.split()
-    words = [WITH_ATOLL] if entry == "with-atoll" else [BINARY, entry]
+    words = [BINARY, entry]
     # The experiment is inconclusive, because the client touches no item.
     status = 2 if entry == "run" else 0
     done = run(*words, *options, "--", sys.executable, "-c", CLIENT, status=status, **variables)
@@ -134,8 +131,8 @@ def test_exec_forwards_an_interrupt_that_no_terminal_delivered(run):
     assert "KeyboardInterrupt" in run("setsid", "--wait", *words, status=130).stderr
 
 
-@pytest.mark.parametrize("entry", [[BINARY, "exec"], [WITH_ATOLL]], ids=["exec", "with-atoll"])
-def test_bad_command_lines_are_explained(run, entry):
+def test_bad_command_lines_are_explained(run):
+    entry = [BINARY, "exec"]
     assert "-- npm test" in run(*entry, "--", status=2).stderr
     assert "no program absent" in run(*entry, "--", "absent", status=127).stderr
     assert "two-small" in run(*entry, "two-smal", "--", "true", status=1).stderr

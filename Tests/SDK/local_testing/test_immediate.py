@@ -50,7 +50,7 @@ def client(cluster):
 
 
 def test_the_option_is_announced_and_survives_apply(cluster):
-    assert "one partition per new table; no control-plane delay" in cluster.output()
+    assert "immediate: no table waiters or stale reads" in cluster.output()
     assert "--immediate" in cluster.state["options"]
     assert cluster.json("cluster", "plan")["differences"] == []
 

@@ -1,4 +1,4 @@
-"""The pytest plugin, scripts/with-atoll and docs/how-to/testing.md, as strangers use them."""
+"""The pytest plugin, atoll exec and docs/how-to/testing.md, as strangers use them."""
 import json
 import os
 import pathlib
@@ -124,8 +124,8 @@ def test_endless(atoll):
 # Each waits for its end, and tells where its cluster is and who waits.
 ENDLESS_RUNS = {
     "pytest": "exec pytest -q test_endless.py",
-    "with-atoll":
-        "exec with-atoll small.yaml -- sh -c 'echo $ATOLL_DIR $$ > ready; exec tail -f /dev/null'"}
+    "exec":
+        "exec atoll exec small.yaml -- sh -c 'echo $ATOLL_DIR $$ > ready; exec tail -f /dev/null'"}
 
 
 @pytest.fixture(scope="module")
@@ -148,11 +148,10 @@ def start(installed, tmp_path):
         if not name.startswith("AWS_") and name not in ("CI", "BUILD_NUMBER")}
     environment = {
         **kept, "PYTHONPATH": str(installed), "TMPDIR": str(tmp_path),
-        "PATH": f"{os.path.dirname(sys.executable)}:{ROOT / 'scripts'}:{os.environ['PATH']}",
+        "PATH": f"{os.path.dirname(sys.executable)}:{os.path.dirname(BINARY)}:{os.environ['PATH']}",
         "ATOLL_BINARY": str(BINARY), "ATOLL_HOME": str(ROOT), "COLUMNS": "80",
         "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
-        "AWS_EC2_METADATA_DISABLED": "true", "AWS_MAX_ATTEMPTS": "1",
-        "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "", "CGO_ENABLED": "0"}
+        "AWS_EC2_METADATA_DISABLED": "true", "AWS_MAX_ATTEMPTS": "1"}
     (tmp_path / "small.yaml").write_text(
         regions_text("us-east-1", "eu-west-1", network="{latency: none}"))
 
@@ -170,7 +169,7 @@ def test_the_page_prints_what_it_says(start, tmp_path):
     for name, program in NAMED.findall(PAGE):
         (tmp_path / name).write_text(program)
     commands = list(sessions(PAGE))
-    assert len(commands) == 3
+    assert len(commands) == 2
     runs = [start(command) for command, _ in commands]
     printed = [run.communicate(timeout=400)[0] for run in runs]
     for text, (command, expected) in zip(printed, commands):
@@ -200,8 +199,8 @@ def test_a_marker_puts_the_cluster_back(start, tmp_path):
 
 @pytest.mark.parametrize("name, number, status", [
     ("pytest", signal.SIGINT, 2), ("pytest", signal.SIGKILL, -9),
-    ("with-atoll", signal.SIGINT, 130), ("with-atoll", signal.SIGTERM, 143),
-    ("with-atoll", signal.SIGKILL, -9)])
+    ("exec", signal.SIGINT, 130), ("exec", signal.SIGTERM, 143),
+    ("exec", signal.SIGKILL, -9)])
 def test_whoever_is_killed_leaves_no_process(start, tmp_path, name, number, status):
     (tmp_path / "test_endless.py").write_text(ENDLESS)
     (tmp_path / "pytest.ini").write_text("[pytest]\natoll_topology = small.yaml\n")
@@ -216,7 +215,7 @@ def test_whoever_is_killed_leaves_no_process(start, tmp_path, name, number, stat
     (os.killpg if number == signal.SIGINT else os.kill)(run.pid, number)
     assert run.wait(20) == status
     wait_until(lambda: not any(map(is_running, pids)), 10, "the end of all processes")
-    if name == "with-atoll":
+    if name == "exec":
         wait_until(lambda: not os.path.exists(directory), 10, "the end of its data")
 
 

@@ -26,7 +26,7 @@ BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 PROGRAM = re.compile(r"`([\w-]+\.(?:py|json|yaml))`:\n\n```(?:python|json|yaml)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 SECTION = re.compile(r"^## (.+?)\n.*?```(\w+)\n(.*?)```\n\n```\n(.*?)```", re.DOTALL | re.MULTILINE)
 PROGRAMS = {name: found for name, *found in SECTION.findall(CLIENTS)}
-START = next(block for _, block in BLOCK.findall(CLIENTS) if "export" in block)
+START = next(block for _, block in BLOCK.findall(CLIENTS) if "atoll env" in block)
 # Commands that change nothing, and show what comes about a moment after the command before them.
 LOOKS = ("atoll capacity", "atoll conflicts", "atoll dax", "atoll diff", "atoll lag",
          r"atoll sql '\regions SELECT", "atoll status", "atoll streams", "atoll transactions",
@@ -38,7 +38,6 @@ PYTEST = (f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
 TOOLS = {
     "boto3": [sys.executable],
     "AWS CLI": ["sh", "-e"],
-    "AWS SDK for Go v2": ["go", "run"],
 }
 
 
@@ -58,8 +57,7 @@ class Clone:
         kept.pop("ATOLL_DIR", None)
         self.environment = {
             **kept, "ATOLL_HOME": str(ROOT), "NO_COLOR": "1", "AWS_EC2_METADATA_DISABLED": "true",
-            "PATH": f"{atoll.parent}:{os.path.dirname(sys.executable)}:{os.environ['PATH']}",
-            "GOFLAGS": "", "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0"}
+            "PATH": f"{atoll.parent}:{os.path.dirname(sys.executable)}:{os.environ['PATH']}"}
 
     def on_own_ports(self, text):
         return re.sub(
@@ -67,7 +65,7 @@ class Clone:
 
     def as_on_the_page(self, text):
         text = re.sub(
-            r"(?<=127\.0\.0\.1:)\d+", lambda port: str(int(port[0]) - self.offset), text)
+            r"(?<=127\.0\.0\.1:)\d+|(?<=-\d :)\d+", lambda port: str(int(port[0]) - self.offset), text)
         return text.replace(str(self.directory), "/tmp/tour")
 
     def run(self, command):
@@ -200,6 +198,9 @@ def follow(clone, path):
         # Playing a demo runs at reading speed, and has a test of its own.
         if re.fullmatch(r"atoll demo \S+( --auto)?", command):
             continue
+        # `test_scaling.py` compares this one with its page, including the figures.
+        if command == "atoll run step-in-load":
+            continue
         printed, deadline = clone.type(command), time.monotonic() + 20
         while (command.startswith(LOOKS) and not is_alike(printed, expected)
                and time.monotonic() < deadline):
@@ -302,12 +303,6 @@ def test_the_programs_print_what_the_page_says(clone):
         clone.run(command)
     run_program(clone, "boto3")
     run_program(clone, "AWS CLI")
-
-
-@pytest.mark.release
-def test_the_go_program_prints_what_the_page_says(clone):
-    """On the same cluster and table."""
-    run_program(clone, "AWS SDK for Go v2")
 
 
 # The shell

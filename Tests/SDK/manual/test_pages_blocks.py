@@ -26,25 +26,21 @@ UNTRIED = {
         "install": ["docker build"],
         "development": ["scripts/build"]},
     "takes minutes of all processors": {
-        "campaigns": ["atoll campaign --seeds", "atoll campaign cut.yaml",
-                      "atoll campaign --explore", "atoll run app.yaml"],
+        "campaigns": ["atoll campaign cut.yaml", "atoll run app.yaml"],
         "scenarios": ["atoll example shop", "atoll run shop/shop.yaml --vary",
                       "atoll run shop/shop.yaml --scenarios random"],
-        "scale": ["atoll sim --scale"]},
+        "performance": ["atoll sim --scale"]},
     "needs other machines, Kubernetes, Docker or systemd": {
         "hosts": ["openssl rand -hex 32  ", "openssl rand -hex 32 | kubectl",
                   "atoll topology export three-regions", "atoll topology export far.yaml"]},
-    "needs S3": {"exports": ["awswrangler.s3"]},
-    "is a form with blanks": {
-        "exports": ["PREFIX/AWSDynamoDB/ID", "PREFIX/AWSDynamoDB/Bulk", '{"Item"'],
-        "security": ['{"root"']},
+    "is a form with blanks": {"security": ['{"root"']},
 }
 # These tests read the block from its page.
 ELSEWHERE = {
-    "Containers/test_launchers.py": {"containers": ["services:", "docker compose up"]},
-    "SDK/cluster_operations/test_hosts.py": {"hosts": ["round trips measured"]},
+    "Containers/test_launchers.py": {"install": ["services:", "docker compose up"]},
+    "SDK/cluster_operations/test_hosts.py": {"hosts": ["network    round trips measured"]},
     "SDK/change_streams/test_streams.py": {"streams": ["import boto3, sys"]},
-    "SDK/client_libraries/test_terraform.py": {"terraform": ["terraform {"]},
+    "SDK/client_libraries/test_terraform.py": {"imports": ["terraform {"]},
     "SDK/change_streams/test_triggers.py": {"streams": ["import boto3\n"]},
     "ControlPlane/TopologyTests/TopologyDocumentTests.swift": {"topology": ["mine.yaml:3"]},
 }
@@ -70,7 +66,7 @@ def blocks_of(path):
         file = re.search(r"`(\S+)`:\n\n\Z", page[:found.start()])
         kinds = {
             "transcript": text.startswith("$ "),
-            # pytest and Go find the files of that page by themselves.
+            # pytest finds the files of that page by itself.
             "file of a transcript": file and (
                 file[1] in commands or f"tables: [{file[1]}]" in page or path.stem == "testing"
                 or f"command: python3 {file[1]}\n" in page),
@@ -153,19 +149,17 @@ BEFORE = {
         aws dynamodb update-table --table-name orders --billing-mode PROVISIONED \
             --provisioned-throughput ReadCapacityUnits=5,WriteCapacityUnits=5
         export AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING=$AWS_ENDPOINT_URL_DYNAMODB""",
-    "cloudwatch": ORDERS,
     "dax": "atoll up cached",
     "fis": f"{SMALL}; export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB",
     "imports": ORDERS,
-    "metrics": SMALL,
-    "vectors": SMALL,
+    "monitoring": ORDERS,
 }
 IMPORTED = {
     "capacity": "import boto3\n",
     "failover": "import boto3\n",
-    "snapshots": "import pytest\ndef load_the_catalogue(table): pass\n",
+    "backups": "import pytest\ndef load_the_catalogue(table): pass\n",
 }
-RUNNERS = {"snapshots": test_pages.PYTEST}
+RUNNERS = {"backups": test_pages.PYTEST}
 # Ports are the test's own, and what is long is cut short.
 INSTEAD = {
     " --port-offset 3000": "", r"127\.0\.0\.1:11": "127.0.0.1:8",

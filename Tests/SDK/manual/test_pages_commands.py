@@ -15,9 +15,8 @@ from sweeps import release_only
 
 # Pages whose transcripts another test runs, and how many commands that test expects.
 ELSEWHERE = {
-    NAMED["capacity"]: ("aws_services/test_scaling.py", 1),
     NAMED["hosts"]: ("cluster_operations/test_hosts.py", 1),
-    NAMED["testing"]: ("local_testing/test_plugin.py", 3)}
+    NAMED["testing"]: ("local_testing/test_plugin.py", 2)}
 FOLLOWED = [page for page in PAGES if any(test_pages.sessions(page.read_text()))
             and page not in (*test_pages.FOLLOWED, *ELSEWHERE)]
 
@@ -29,8 +28,9 @@ CALL = re.compile(r"(?:^|(?<=\s)(?<!-t )|\$\(|scripts/|release/)atoll +(?!atoll 
 
 # Transcripts
 
-# These pages run whole sets of experiments with production's timings.
-LONG = [NAMED[name] for name in ("first-experiment", "rpo-and-rto", "find-a-bug")]
+# These pages run whole sets of experiments, or wait through an outage.
+LONG = [NAMED[name] for name in (
+    "first-experiment", "recovery-objectives", "find-a-bug", "watch-a-failover")]
 
 
 @pytest.mark.parametrize(

@@ -143,7 +143,7 @@ def test_every_terminal_view_shows_the_result_of_an_outage(cluster: Cluster) -> 
 
     # Another fault keeps the outage open, so this heal has only the figures so far.
     text = shown("heal", slow)
-    assert "(ongoing, " in text and "For the final result, run: atoll load status" in text
+    assert "(ongoing, " in text and "For the final result, run: atoll status" in text
 
     healed = shown("heal", down)
     is_final = "(final, " in healed
@@ -151,12 +151,13 @@ def test_every_terminal_view_shows_the_result_of_an_outage(cluster: Cluster) -> 
     wait_until(lambda: get(cluster, "load")["outages"][-1]["state"] == "final", 90)
     outage = get(cluster, "status")["latestOutage"]
     labels = {"detection": "Noticed", "rto": "RTO", "lost": "Lost", "converged": "Converged"}
+    labels["exposure"] = "Backlog"
     rpo = {"count": "Unreplicated", "seconds": "RPO"}
     rows = [
         f"{labels.get(row['name'], rpo.get(row['unit']))} {row['text']} "
         for row in outage["figures"]
     ]
-    assert len(rows) == 6
+    assert len(rows) == 7
     wait_until(lambda: latest(cluster)["outageResult"]["state"] == "final")
     for text in [shown(*view) for view in views] + [healed] * is_final:
         # Without a UTF-8 locale, top writes bounds in ASCII.

@@ -64,9 +64,10 @@ def test_the_sound_shop_survives_every_built_in_scenario(tmp_path):
     # The shop serves and writes in one region until its customers fail over.
     unnoticed = ["standby-down", "partition", "one-way-cut", "slow-replication", "clock-skew"]
     expected = {path.stem: "held" for path in files} | dict.fromkeys(unnoticed, "notTested")
-    assert verdicts(rows) == expected
+    under_load = ["failover-with-surge", "short-outage", "throttled-replica"]
+    assert verdicts(rows) == expected | dict.fromkeys(under_load, "notApplicable")
     assert status == 0
-    runs = {name: row["runs"][0] for name, row in rows.items()}
+    runs = {name: row["runs"][0] for name, row in rows.items() if row["runs"]}
     assert {run["audit"] for run in runs.values()} == {"held"}
     assert [name for name, run in runs.items() if run["ownExpectations"]] == ["region-lost"]
     page = (ROOT / "docs/how-to/scenarios.md").read_text()

@@ -210,9 +210,9 @@ class Here:
         ticket, task = self.tasks.pop(0)
         return [(ticket, worker.perform(self.folder.kit, task))]
 
-    def run(self, again=()):
-        self.tasks, self.results = [], Results(self.folder, again)
-        limits = types.SimpleNamespace(stop_after=99, timeout=60, shrink=1, shrink_for=60)
+    def run(self):
+        self.tasks, self.results = [], Results(self.folder)
+        limits = types.SimpleNamespace(timeout=60, shrink=1, shrink_for=60)
         Driver(self.folder, self.results, limits, telling.Progress()).run(self, lambda: False)
         return self.results.counts()[0]
 
@@ -226,7 +226,7 @@ def test_a_machine_that_loses_all_tasks_stops_the_campaign(tmp_path, monkeypatch
     assert set(here.results.counts()[0]) == ({"abandoned"} if "KILL" in script else set())
 
 
-def test_a_mishap_costs_no_seed_and_a_verdict_can_be_tried_again(tmp_path, monkeypatch):
+def test_a_mishap_costs_no_seed_and_a_verdict_is_kept(tmp_path, monkeypatch):
     monkeypatch.setattr(worker, "REST_SECONDS", 0)
     monkeypatch.setenv("HERE", str(tmp_path))
     here = Here(tmp_path, 'mkdir "$HERE/mishap" 2>/dev/null && exit 126\n'
@@ -234,9 +234,7 @@ def test_a_mishap_costs_no_seed_and_a_verdict_can_be_tried_again(tmp_path, monke
   [ $seed = 7 ] && mkdir "$HERE/crash" 2>/dev/null && exit 3
   printf '{\n"seed": %s, "verdict": "good", "traceHash": "0", "failures": []\n}\n' "$seed"
 done""")
-    assert here.run() == here.run(again=["hung"]) == {"good": 19, "crashed": 1}
-    assert here.run(again=["crashed"]) == {"good": 20}
-    assert not here.results.database.execute("SELECT * FROM examples").fetchall()
+    assert here.run() == here.run() == {"good": 19, "crashed": 1}
 
 
 def test_one_broken_seed_of_an_experiment_is_shrunk_with_only_the_summed_files(tmp_path):

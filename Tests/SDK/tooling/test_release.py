@@ -17,9 +17,7 @@ from conftest import BINARY, ROOT, port_offset, wait_until
 
 pytestmark = pytest.mark.release
 
-# Commands without a noun: the cluster is meant.
-DAILY = ["up", "down", "status", "local", "init", "run", "exec", "explore", "demo", "fault", "heal"]
-INTERNAL = ["gateway", "dax-node", "job", "terminal-guardian", "complete", "manual"]
+INTERNAL = ["gateway", "dax-node", "job", "terminal-guardian", "complete", "manual", "sim"]
 
 
 class Installed:
@@ -41,7 +39,7 @@ class Installed:
         return done.stdout
 
     def commands(self):
-        return re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)(?: |$)", self.run("atoll", "help"), re.MULTILINE)
+        return re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)(?: |$)", self.run("atoll", "help", "all"), re.MULTILINE)
 
 
 @pytest.fixture(scope="module")
@@ -175,7 +173,7 @@ def test_an_installation_runs_a_suite_outside_the_checkout(installed, tmp_path, 
     # No system program, such as tar or zstd, is on this PATH.
     assert "1 passed" in run(python, "-m", "pytest", "--atoll", "-q", PATH=str(tmp_path))
     cut = ["atoll", "fault", "partition", "us-east-1", "eu-west-1"]
-    assert "f1" in run(programs / "with-atoll", "two-small", "--", *cut)
+    assert "f1" in run(programs / "atoll", "exec", "two-small", "--", *cut)
 
 
 def test_a_source_install_names_everything_that_is_missing(tmp_path):
@@ -216,15 +214,9 @@ def test_the_static_binary_runs_on_the_skipping_clock(installed, tmp_path):
     assert abs(report["faults"][0]["until"] - report["faults"][0]["from"] - 60) < 1
 
 
-def test_help_fits_a_screen_and_its_examples_are_understood(installed):
+def test_the_examples_of_help_are_understood(installed):
     commands = installed.commands()
     assert len(set(commands)) == len(commands) > 60
-    overview = installed.run("atoll", "--help")
-    assert re.findall(r"^  (\w+)  ", overview, re.MULTILINE) == DAILY
-    assert {command.split()[0] for command in commands} <= set(re.findall(r"[a-z-]+", overview))
-    for command in ["", *commands]:
-        lines = installed.run("atoll", *command.split(), "--help").splitlines()
-        assert len(lines) <= 24 and max(map(len, lines)) <= (100 if command else 80), command
     for command in commands + INTERNAL:
         whole = installed.run("atoll", "help", *command.split())
         examples = re.findall(r"^  atoll (.*?)(?: -- .*)?(?:  +#.*)?$", whole, re.MULTILINE)

@@ -174,7 +174,7 @@ def test_every_kind_of_fault_is_drawn_in_words_that_atoll_knows():
     assert kinds == list(faults.RECIPES)
     for kind in kinds:
         told = subprocess.run(
-            [BINARY, "fault", kind, "--help"], capture_output=True, text=True, check=True).stdout
+            [BINARY, "help", "fault", kind], capture_output=True, text=True, check=True).stdout
         for _ in range(100):
             options = {word for word in faults.RECIPES[kind](chance) if word.startswith("--")}
             assert options <= set(re.findall(r"--[a-z-]+", told)), kind

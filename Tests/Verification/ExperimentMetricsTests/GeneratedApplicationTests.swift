@@ -68,7 +68,8 @@ import Testing
             scenario.faults.map { $0.recorded(in: scenario) }
         }
         let missing = Set(RecordedFault.Kind.allCases).subtracting(faults.map { $0.kind })
-        #expect(missing == [.control, .other])
+        // The control period and a surge are measured like faults, but nothing injects them.
+        #expect(missing == [.control, .other, .surge])
         #expect(Set(faults.compactMap { $0.shape }) == Set(RecordedFault.Shape.allCases))
     }
 

@@ -185,4 +185,23 @@ private struct Partition {
         #expect(discarded.value == 2 && discarded.caveat != nil)
         #expect(unmatched.map { $0.conflict?.id } == ["c1"])
     }
+
+    @Test func aWriteInFlightAtAKillLosesWithTheAcknowledgedOnes() throws {
+        var partition = Partition()
+        partition.write("k", in: 0, update: "ADD n :n", effect: .increment)
+        let loser = partition.write("k", in: 0, update: "ADD n :n", effect: .increment)
+        partition.write("k", in: 1)
+        partition.heal()
+        let history = partition.record.history
+        var log = ExperimentRunLog(host: .gateway)
+        for event in history.events {
+            if case .ok(let completion) = event, completion.timestamp == loser { continue }
+            if case .apply(let application) = event, application.timestamp == loser { continue }
+            try log.addEvent(event, names: history.names)
+        }
+        var entry = ExplainedWriteLoss(table: "t", key: "k", .write)
+        entry.conflict = ("c1", loser)
+        let (recorded, unmatched, _) = log.explainConflicts([entry], names: history.names)
+        #expect(recorded.map(\.reason.kind) == [.increment] && unmatched.isEmpty)
+    }
 }

@@ -197,7 +197,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
             header + #"{"type":"maybe"}"#,
             "line 2: unknown type \"maybe\"; types are invoke, ok, fail, info, unheard, left, "
                 + "ask, row, page, table, apply, delivery, final, settled, fault, heal, note, "
-                + "disassociate"
+                + "disassociate, drop, regions"
         ),
         (
             header + #"{"type":"invoke","operation":"scan"}"#,

@@ -24,6 +24,7 @@ final class ModelService {
     /// Changes a response before the check sees it.
     var distort: (inout Play.Call, Script) -> Void = { _, _ in }
     private var serial = 0
+    private var plays: [Int: Play] = [:]
 
     static let regions = ["us-east-1", "eu-west-1"]
     static let now = 1.8e9
@@ -54,7 +55,7 @@ final class ModelService {
     /// Returns the status, and the value that a read found.
     private func apply(_ call: PlannedCall, to store: inout Store) -> (status: Int, value: Int?) {
         let step = self.steps[call.step]
-        let key = step.isShared ? -1 : call.customer
+        let key = step.isShared ? -1 : call.customer == Caller.rival ? 1 : 0
         let (old, own) = (store[key]?.value, 100 * (call.customer + 1) + 10 * call.step)
         self.serial += 1
         switch step.operation {
@@ -74,6 +75,10 @@ final class ModelService {
         self.serial += 1
         let token = "\(700_000_000 + self.serial)"
         play.tokens = [(token, "shared")]
+        play.number = self.serial
+        if let earlier = script.recheckedPlay.flatMap({ self.plays[$0] }) {
+            return (earlier, results)
+        }
         func replicate() {
             let merged = stores[0].merging(stores[1]) { $0.time > $1.time ? $0 : $1 }
             stores = [merged, merged]
@@ -115,29 +120,26 @@ final class ModelService {
             results.finals.append(reads.map(\.value))
         }
         play.earlyFinals = play.finals
+        self.plays[play.number] = play
         return (play, results)
     }
 
-    /// Returns the results of every order of whole journeys on one copy, by exhaustive search.
-    func serialResults(customerCount: Int) -> Set<Results> {
-        func search(_ positions: [Int], _ store: Store, _ results: Results) -> Set<Results> {
-            let open = positions.indices.filter { positions[$0] < self.steps.count - 2 }
+    /// Returns the results of every order of two callers' calls on one copy, by exhaustive search.
+    func serialResults(of calls: [PlannedCall], customerCount: Int) -> Set<Results> {
+        func search(_ queues: [[PlannedCall]], _ store: Store, _ results: Results) -> Set<Results> {
+            let open = queues.indices.filter { !queues[$0].isEmpty }
             guard !open.isEmpty else {
-                let values = positions.indices.flatMap { [store[-1]?.value, store[$0]?.value] }
+                let values = (0..<customerCount).flatMap { [store[-1]?.value, store[$0]?.value] }
                 return [Results(changes: results.changes, finals: [values, values])]
             }
-            return open.reduce(into: []) { all, customer in
-                var (positions, store, results) = (positions, store, results)
-                let step = positions[customer]
-                let call = PlannedCall(customer: customer, step: step, region: 0)
-                let status = self.apply(call, to: &store).status
-                if self.steps[step].operation != .read {
-                    results.changes[[customer, step]] = status
-                }
-                positions[customer] += 1
-                all.formUnion(search(positions, store, results))
+            return open.reduce(into: []) { all, index in
+                var (queues, store, results) = (queues, store, results)
+                let call = queues[index].removeFirst()
+                results.changes[[call.customer, call.step]] = self.apply(call, to: &store).status
+                all.formUnion(search(queues, store, results))
             }
         }
-        return search(Array(repeating: 0, count: customerCount), [:], Results())
+        let changes = calls.filter { self.steps[$0.step].operation != .read }
+        return search(changes.groupedInOrder(by: \.customer), [:], Results())
     }
 }

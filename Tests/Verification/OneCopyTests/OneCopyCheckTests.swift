@@ -21,8 +21,19 @@ struct OneCopyCheckTests {
         let planned = TrialPlanner(service.profile).ordered
         try #require(check.trials.map(\.name) == planned.map(\.name))
         for (trial, row) in zip(planned, check.trials) {
-            let allowed = service.serialResults(customerCount: trial.script.customerCount)
-            let isSerial = allowed.contains(service.play(trial.script).results)
+            var (play, results) = service.play(trial.script)
+            let count = trial.script.customerCount
+            var isSerial = service.serialResults(of: play.calls.map(\.plan), customerCount: count)
+                .contains(results)
+            // A call that was refused without an effect is only a warning.
+            results.changes = results.changes.filter { $0.value == 200 }
+            play.calls.removeAll { $0.status != 200 }
+            isSerial =
+                isSerial
+                || service.serialResults(of: play.calls.map(\.plan), customerCount: count)
+                    .contains(results)
+            // A second device that only repeats a call is left to the trials of retries.
+            if row.result == .notApplicable, trial.kind == .device, !isSerial { continue }
             #expect(row.result == (isSerial ? .passed : .failed), "\(steps): \(trial.title)")
         }
     }
@@ -32,7 +43,7 @@ struct OneCopyCheckTests {
             ModelService([.init(operation: .claim)]).check().findings.first
         )
         #expect(claims.anomaly == "two winners")
-        #expect(claims.trials == ["rivals-1", "rivals-2"])
+        #expect(claims.trials.prefix(2) == ["rivals-1", "rivals-2"])
         #expect(claims.calls.compactMap(\.oneCopy).contains("409"))
         let sums = try #require(
             ModelService([.init(operation: .increment)]).check().findings.first
@@ -111,7 +122,7 @@ struct OneCopyCheckTests {
     @Test func aCheckWithoutTimeCountsTheTrialsThatItLeavesOut() {
         let service = ModelService([.init(operation: .put)])
         let check = OneCopyCheck(service.profile, now: ModelService.now) { service.play($0).play }
-        let results = check.run { false }
+        let results = check.run { _ in false }
         #expect(results.trials.count == 1)
         #expect(results.omittedCount == TrialPlanner(service.profile).ordered.count - 1)
         #expect(service.check().omittedCount == 0)

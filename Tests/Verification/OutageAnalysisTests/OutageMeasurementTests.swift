@@ -3,10 +3,11 @@ import History
 import Testing
 
 @Suite("The measurement of an outage") struct OutageMeasurementTests {
-    @Test(arguments: 1...40 as ClosedRange<UInt64>) func agreesWithTheLedger(seed: UInt64) throws {
-        let outage = GeneratedOutage(seed: seed)
+    @Test(arguments: 1...20 as ClosedRange<UInt64>, [true, false])
+    func agreesWithTheLedger(seed: UInt64, isLoad: Bool) throws {
+        let outage = GeneratedOutage(seed: seed, isLoad: isLoad)
         let result = OutageMeasurement(outage.window, until: outage.end, setting: outage.setting())
-        #expect(result.hasConverged && result.isReplicated && !result.hasDowntime)
+        #expect(result.hasConverged && result.isReplicated && !(isLoad && result.hasDowntime))
         #expect(result[.rpo, .count] == .known(UInt64(outage.stranded.count)))
         // A response takes 2 ns.
         let age = outage.stranded.first.map { outage.fault - $0 - 2 } ?? 0
@@ -14,7 +15,15 @@ import Testing
         #expect(result[.lost] == .known(UInt64(outage.lostCount)))
         #expect(result[.converged] == .known(outage.delay))
         let rto = try #require(result[.rto].value)
-        #expect(abs(Int(rto) - Int(outage.move - outage.fault)) < second / 2)
+        let truth = outage.move - outage.fault
+        if case .between(let low, let high, _) = result[.rto] {
+            #expect(!isLoad && low < truth + second / 2 && truth < high + second / 2)
+        } else if result.hasDowntime {
+            // A chance pause at the end leaves a lower bound until the next measurement.
+            #expect(result[.rto].caveat != nil && rto < truth + second / 2)
+        } else {
+            #expect(abs(Int(rto) - Int(truth)) < second / 2)
+        }
     }
 
     @Test(arguments: 1...5 as ClosedRange<UInt64>)
@@ -23,6 +32,49 @@ import Testing
         outage.addWriteWithoutOrigin()
         let result = OutageMeasurement(outage.window, until: outage.end, setting: outage.setting())
         #expect(result[.lost] == .known(UInt64(outage.lostCount)))
+    }
+
+    @Test func aRegionIsOwedWritesOnlyWhileItHoldsTheTable() {
+        let outage = GeneratedOutage(seed: 1)
+        var setting = outage.setting()
+        setting.cluster.formerRegions = ["third"]
+        let without = OutageMeasurement(outage.window, until: outage.end, setting: setting)
+        #expect(without.isReplicated && without[.converged] == .known(outage.delay))
+        setting.cluster = GeneratedOutage.cluster(includesThird: true)
+        let with = OutageMeasurement(outage.window, until: outage.end, setting: setting)
+        #expect(!with.isReplicated && with[.rpo, .count].value ?? 0 > outage.stranded.count)
+    }
+
+    @Test func aProgramThatExitsAfterTheHealIsNotDown() {
+        var outage = GeneratedOutage(seed: 2, isLoad: false)
+        let before = OutageMeasurement(outage.window, until: outage.end, setting: outage.setting())
+        let (key, exit) = (outage.window.names.internKey("1", table: "shop"), outage.window.end)
+        let item = ObservedRequest.Item(key: key, hash: 1, operation: .put)
+        let last = ObservedRequest(
+            .item(item),
+            in: 0,
+            from: exit,
+            until: exit + 9,
+            result: .unanswered
+        )
+        outage.window.add(finished: [last], waiting: [], until: exit + 30 * second)
+        let after = OutageMeasurement(
+            outage.window,
+            until: outage.window.end,
+            setting: outage.setting()
+        )
+        #expect(
+            !after.hasDowntime && after[.rto].value ?? .max < (before[.rto].value ?? 0) + second / 2
+        )
+    }
+
+    @Test func ownClientsAreNearlyAlwaysSeenToRecover() {
+        let open = (1...20 as ClosedRange<UInt64>).filter { seed in
+            let outage = GeneratedOutage(seed: seed, isLoad: false)
+            return OutageMeasurement(outage.window, until: outage.end, setting: outage.setting())
+                .hasDowntime
+        }
+        #expect(open.count <= 1)
     }
 
     @Test func theSeedsLoseWrites() {
@@ -51,44 +103,53 @@ import Testing
     @Test("without a complete trace, only the clients' metrics are known") func gap() {
         let outage = GeneratedOutage(seed: 1)
         var setting = outage.setting()
-        setting.traceGap = "a gap"
+        setting.cluster.traceGap = "a gap"
         let result = OutageMeasurement(outage.window, until: outage.end, setting: setting)
         #expect(result[.rto].value ?? 0 > 0)
-        #expect(result.readings.suffix(4).allSatisfy { $0 == .unknown("a gap") })
+        #expect(result.readings.suffix(5).allSatisfy { $0 == .unknown("a gap") })
     }
 
-    @Test("a day of traffic takes the memory of a minute") func boundedWindow() {
-        var window = TrafficWindow(start: 0)
+    @Test("a day of load takes the memory of a few seconds") func boundedAttempts() {
+        var generated = GeneratedAttempts()
         var most = 0
         for time in stride(from: 0, to: 86_400 * second, by: Int(second)) {
-            let id = window.startRequest(at: time, in: 0, write: 0)
-            window.trim(now: time)
-            window.finishRequest(id, outcome: .served, at: time)
-            most = max(most, window.requests.count)
+            let id = generated.startRequest(at: time, in: 0, isRead: true)
+            generated.trim(keepingLookbackOf: time)
+            generated.finishRequest(id, outcome: .served, at: time)
+            most = max(most, generated.attempts.count)
         }
-        #expect((60...80).contains(most))
-        #expect(window.requests.allSatisfy { $0.attempt.outcome == .served })
+        #expect((10...20).contains(most))
+        #expect(generated.attempts.allSatisfy { $0.outcome == .served })
     }
 
     @Test func findsTheSuccessorsOfAStoppedLeader() {
         let nodes = (0...2).map { TrafficWindow.Node(index: $0, region: 0) }
         var window = TrafficWindow(start: 0)
         func lead(_ node: Int, _ ids: [UInt64], at time: HistoryTime) {
-            let partitions = ids.map { ReplicaTraceRecord.Partition(id: $0, number: Int($0)) }
+            let partitions = ids.map {
+                ReplicaTraceRecord.Partition(table: 1, id: $0, number: Int($0))
+            }
             window.add(.leads(partitions, time: time * second), of: nodes[node])
         }
         lead(0, [1, 2, 3], at: 1)
         // Node 0 has not yet recorded that it lost partition 3.
         lead(1, [3], at: 2)
-        window.trim(now: 90 * second)
+        let item = ObservedRequest.Item(
+            key: window.names.internKey("key", table: "shop"),
+            hash: 0,
+            operation: .get
+        )
+        let time = 99 * second
+        let read = ObservedRequest(.item(item), in: 0, from: time, until: time, result: .succeeded)
+        window.add(finished: [read], waiting: [], until: time)
         lead(1, [1, 3], at: 101)
         lead(2, [1], at: 105)
         let region = RecordedFault.Region(name: "east", nodes: ["a", "b", "c"])
         let fault = RecordedFault(.kill, nodes: ["a"], in: [region])
+        var cluster = GeneratedOutage.cluster()
+        cluster.nodes = region.nodes
         let setting = OutageSetting(
-            regions: ["east"],
-            nodes: region.nodes,
-            replicas: [],
+            cluster,
             causes: [Outage(name: "f1", text: "", fault: fault, from: 100 * second)]
         )
         let found = OutageMeasurement(window, until: 110 * second, setting: setting).replacements
@@ -98,15 +159,17 @@ import Testing
     }
 
     @Test("a trace reads the same wherever its writer was interrupted") func trace() {
-        let version = ReplicaTraceRecord.Version(
+        var version = ReplicaTraceRecord.Version(
             time: 1,
             key: .max,
-            write: 3,
+            proposedAt: 3,
             timestamp: HistoryTimestamp(4, 255),
             decision: .same
         )
+        version.isDelete = true
         let records: [ReplicaTraceRecord] = [
-            .leads([], time: 5), .version(version), .leads([.init(id: 6, number: 7)], time: 8),
+            .leads([], time: 5), .version(version),
+            .leads([.init(table: 9, id: 6, number: 7)], time: 8),
         ]
         var bytes: [UInt8] = []
         for record in records { record.append(to: &bytes) }

@@ -2,7 +2,7 @@ import Primitives
 import Simulation
 import Testing
 
-/// Holds the formulas of docs/internals/scale.md at sizes that are quick to run.
+/// Holds the formulas of scripts/bench.d/README.md at sizes that are quick to run.
 @Suite("What a cluster costs", .simulatesClusters)
 struct ScaleTests {
     @Test("messages, streams and records follow the formulas", arguments: zip([2, 8], [5, 3]))

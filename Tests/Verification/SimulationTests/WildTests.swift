@@ -63,6 +63,10 @@ struct WildTests {
         }
         #expect(drawn.contains { $0.plan.regions.count == 10 })
         #expect(Set(drawn.map(\.plan.replicationFactor)).isSuperset(of: [1, 2, 3, 4, 5, 7]))
+        let sizes = drawn.filter { $0.plan.replicationFactor == 3 }.map {
+            Set($0.plan.regions.map(\.nodes))
+        }
+        #expect(sizes.contains { $0.contains(1) && $0.contains { $0 > 3 } })
         #expect(drawn.contains { $0.workload.padding > 300_000 })
         #expect(drawn.contains { $0.workload.rate > 900 })
         #expect(Set(drawn.flatMap(\.faults).map(\.fault.kind)).isSuperset(of: FaultKind.wild))

@@ -211,9 +211,9 @@ class Atoll(Cluster):
         They are those of an experiment's file, such as "unavailable < 2s"; by default no write is
         lost. The report, with all figures, is returned.
         """
-        milliseconds = round((time.time() - self.since) * 1000)
         limits = [word for text in expectations or ["lost = 0"] for word in ("--expect", text)]
-        done = self.call("report", "--since", f"{milliseconds}ms", *limits, "--json")
+        # A duration would count from the start of the command, and miss the test's first requests.
+        done = self.call("report", "--since", f"{self.since:.6f}", *limits, "--json")
         if not done.stdout.startswith("{"):
             raise AtollError(done.stdout + done.stderr)
         report = json.loads(done.stdout)

@@ -63,7 +63,8 @@ class Cluster:
                     self.program = supervisor.find_program(self.state)
                     return
                 time.sleep(0.01)
-            if "in use" not in self.log:
+            # The output of a project's setup says nothing about ports.
+            if "in use" not in self.log or (self.directory / "tests" / "setup").exists():
                 break
             if "--extra-port" in self.options:
                 # Another offset does not help if the fixed port is the one in use.
@@ -72,7 +73,7 @@ class Cluster:
 
     def launch(self, topology, offset):
         """From the main thread: the kernel ends the cluster with the thread that started it."""
-        # A record has fixed regions, and a cluster like moto adds regions as clients use them.
+        # A suite that was written for moto asks for no verdict, so it needs no recording.
         record = [] if like.MOTO in self.options else ["--record", str(self.directory / "record")]
         with open(self.directory / "up.log", "wb") as log:
             self.process = subprocess.Popen(

@@ -51,7 +51,7 @@ def add(parser: pytest.Parser) -> None:
     )
     text = (
         "topology of the cluster: a name or a file "
-        "(default: three-regions; with --atoll, five regions with one node each)"
+        "(default: atoll.yaml, or else three-regions; with --atoll, five regions of one node)"
     )
     group.addoption("--atoll-topology", metavar="TOPOLOGY", help=text)
     parser.addini("atoll_topology", text)

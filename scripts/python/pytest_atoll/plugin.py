@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from . import credentials, explore, like, options, redirect
+from . import credentials, explore, like, options, project, redirect
 from .atoll import Atoll
 from .attached import AttachedAtoll
 from .confinement import Confinement
@@ -85,19 +85,22 @@ def prepare(config, chosen, args):
 def start_suite(config, chosen, directory):
     default = MOTO_TOPOLOGY if like.name(chosen) == like.MOTO else SUITE_TOPOLOGY
     name = topology(config, chosen, default)
+    # A suite that is written for an emulator expects a cluster without tables.
+    own_file = None if like.name(chosen) else project.find_file(config)
     if running := like.running_cluster(chosen, name != default):
         cluster = AttachedAtoll(running)
     else:
         if os.environ.get(like.EXEC_VARIABLE):
             config.stash[NOTICES].warnings.append(OWN_CLUSTER)
-        file = with_ttl_sweep(name, chosen.atoll_ttl_sweep, directory)
+        started = own_file if own_file and name == default else name
+        file = with_ttl_sweep(started, chosen.atoll_ttl_sweep, directory)
         with on_terminal(config):
             cluster = Atoll(
                 directory, file, not chosen.atoll_no_immediate,
                 ["--instant", *like.up_options(chosen), *credential_options(chosen)],
                 redirect.import_botocore)
         config.add_cleanup(cluster.stop)
-    if name == default and not (running and os.environ.get(like.EXEC_VARIABLE)):
+    if name == default and not own_file and not (running and os.environ.get(like.EXEC_VARIABLE)):
         cluster.region_limit = 3
         if name == MOTO_TOPOLOGY:
             cluster._listed_regions = FIXTURE_REGIONS
@@ -170,7 +173,7 @@ def start(config, directory):
     """Starts the fixtures' cluster in a run without --atoll."""
     chosen = config.option
     with plainly(), on_terminal(config):
-        name = topology(config, chosen, "three-regions")
+        name = topology(config, chosen, project.find_file(config) or "three-regions")
         return Atoll(directory, name, chosen.atoll_immediate, credential_options(chosen))
 
 
@@ -237,6 +240,7 @@ def cluster_of(item):
 def begin(config, cluster):
     """Programs find the cluster by their environment."""
     cluster.since = time.time()
+    project.leave_development_cluster(config.stash[VARIABLES], cluster.endpoint)
     for name, value in cluster.environment().items():
         if name in OTHER_ENDPOINTS or SUITE not in config.stash and name not in DUMMY_KEY:
             config.stash[VARIABLES].setenv(name, value)

@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 import pytest
 
-from . import environment, like, sdk_models
+from . import environment, like, project, sdk_models
 from .atoll import Atoll
 from .attached import AttachedAtoll
 from .cleanup import Cleanup
@@ -61,6 +61,7 @@ class Suite:
         if self.is_attached:
             self.remove_other_endpoints()
         else:
+            project.leave_development_cluster(self.patch, self.cluster.endpoint)
             self.prepare_children()
         self.patch.setenv("ATOLL_DIR", str(self.cluster.directory))
         # An isolated suite has the default region in its profile, where it overrides nothing.

@@ -2,6 +2,7 @@ import ClusterReports
 import CommandKit
 import ControlAPI
 import EventLoop
+import Experiments
 import JSON
 import OperatingSystem
 import Topology
@@ -15,6 +16,8 @@ struct MembershipChangeCommand {
     let console: Console
     let client: ControlClient
 
+    private typealias TopologyFile = (path: String, bytes: [UInt8], project: ProjectFile?)
+
     private static let intervalMilliseconds: UInt64 = 100
     /// The minimum time between progress lines when the output is not a terminal.
     private static let lineInterval: UInt64 = 5_000_000_000
@@ -22,6 +25,16 @@ struct MembershipChangeCommand {
     private var printsText: Bool { !self.command.hasOption("--json") }
 
     func run() throws(ClusterError) -> Int32 {
+        let verb = self.command.spec.verb
+        let file = ["plan", "apply"].contains(verb) ? try self.readTopologyFile() : nil
+        let status = try self.changeMembership(to: file)
+        guard let project = file?.project, status == ExitCode.success else { return status }
+        let tables = ProjectTables(project: project, command: self.command, console: self.console)
+        let cluster = try ClusterDirectory.runningCluster(named: self.client.cluster.name)
+        return verb == "plan" ? try tables.plan(in: cluster) : try tables.apply(to: cluster)
+    }
+
+    private func changeMembership(to file: TopologyFile?) throws(ClusterError) -> Int32 {
         let name = self.command.spec.verb
         guard name != "wait" else {
             if let change = try self.client.callRoute(SupervisorAPI.change).value {
@@ -34,6 +47,7 @@ struct MembershipChangeCommand {
             return ExitCode.success
         }
         let (plan, json) = try self.submitChange(
+            try self.makeChangeSpec(file),
             to: name == "plan" ? SupervisorAPI.planChange : SupervisorAPI.startChange
         )
         let text = plan.render(self.console.style) + self.explainUnlistedReplicas(plan)
@@ -50,7 +64,10 @@ struct MembershipChangeCommand {
             )
         }
         guard name != "plan", let change = plan.change else {
-            self.printResult(text: text + self.nextStepHint(for: plan), json: json)
+            self.printResult(
+                text: text + self.nextStepHint(for: plan, hasTables: file?.project != nil),
+                json: json
+            )
             return ExitCode.success
         }
         if self.printsText { self.console.print(text) }
@@ -58,14 +75,17 @@ struct MembershipChangeCommand {
     }
 
     /// Returns the plan, even if it was rejected, and the JSON that `--json` prints.
-    private func submitChange(to route: Route<TopologyChangeSpec, TopologyChangePreview>)
+    private func submitChange(
+        _ spec: TopologyChangeSpec,
+        to route: Route<TopologyChangeSpec, TopologyChangePreview>
+    )
         throws(ClusterError) -> (
             TopologyChangePreview, JSONValue
         )
     {
         switch try self.client.callRouteForResult(
             route,
-            self.makeChangeSpec(),
+            spec,
             timeoutMilliseconds: 180_000
         ) {
         case .success(let reply): return (reply.value, reply.json)
@@ -90,7 +110,9 @@ struct MembershipChangeCommand {
             let filter = SupervisorAPI.HashRingRequest { $0.region = moves.region }
             guard let tables = try? self.client.callRoute(SupervisorAPI.ring, filter).value.tables
             else { continue }
-            let serving = tables.flatMap(\.partitions).map(\.nodes.count).reduce(0, +)
+            let serving = tables.flatMap(\.partitions).reduce(0) { total, partition in
+                total + (moves.replicasPerPartition ?? partition.nodes.count)
+            }
             guard serving < moves.replicas else { continue }
             let hasSplits = tables.contains { !$0.retired.isEmpty || !$0.underWay.isEmpty }
             let purpose =
@@ -105,10 +127,14 @@ struct MembershipChangeCommand {
     }
 
     /// Suggests the next step for a plan that was not started.
-    private func nextStepHint(for plan: TopologyChangePreview) -> String {
+    private func nextStepHint(for plan: TopologyChangePreview, hasTables: Bool) -> String {
         let notice = plan.change?.renderProgress(self.console.style) ?? ""
         guard !plan.differences.isEmpty else {
-            return notice + "nothing to change: the cluster matches the file\n"
+            let match =
+                hasTables
+                ? "the regions, nodes and settings match the file"
+                : "nothing to change: the cluster matches the file"
+            return notice + match + "\n"
         }
         let file = self.command.positional(at: 0).map { " " + TextEscaper.quoteForShell($0) } ?? ""
         let replicas = self.command.hasOption("--without-replicas") ? " --without-replicas" : ""
@@ -117,7 +143,7 @@ struct MembershipChangeCommand {
             + self.command.clusterOption + "\n"
     }
 
-    private func makeChangeSpec() throws(ClusterError) -> TopologyChangeSpec {
+    private func makeChangeSpec(_ file: TopologyFile?) throws(ClusterError) -> TopologyChangeSpec {
         let command = self.command
         switch command.spec.name {
         case "node add":
@@ -142,9 +168,9 @@ struct MembershipChangeCommand {
                 ($0.kind, $0.region) = ("remove-region", command.positionals[0])
             }
         default:
-            let (path, bytes) = try self.readTopologyFile()
+            let text = file.map { String(decoding: $0.bytes, as: UTF8.self) }
             return TopologyChangeSpec {
-                ($0.kind, $0.path, $0.text) = ("file", path, String(decoding: bytes, as: UTF8.self))
+                ($0.kind, $0.path, $0.text) = ("file", file?.path, text)
                 $0.replicas = !command.hasOption("--without-replicas")
             }
         }
@@ -161,12 +187,24 @@ struct MembershipChangeCommand {
         return count
     }
 
-    private func readTopologyFile() throws(ClusterError) -> (path: String, bytes: [UInt8]) {
+    /// Returns the file that the cluster started from, or its project's if that was a snapshot's.
+    private static func defaultFile(of cluster: ClusterState) -> String {
+        let file = ProjectFile.fileName
+        let isInternal = cluster.topology.hasPrefix(cluster.directory + "/")
+        let isOfProject = Files.exists(file) && ProjectFile.clusterName(in: file) == cluster.name
+        return isInternal && isOfProject ? file : cluster.topology
+    }
+
+    private func readTopologyFile() throws(ClusterError) -> TopologyFile {
         let cluster = self.client.cluster
         do throws(TopologyError) {
-            let word = self.command.positional(at: 0) ?? cluster.topology
-            let source = try TopologySource(nameOrPath: word, defaultName: cluster.name)
-            return (Files.absolutePath(source.topology.path), source.bytes)
+            let word = self.command.positional(at: 0) ?? Self.defaultFile(of: cluster)
+            let project = try ProjectFile.load(word, defaultName: cluster.name)
+            let source: TopologySource =
+                if let project { project.source } else {
+                    try TopologySource(nameOrPath: word, defaultName: cluster.name)
+                }
+            return (Files.absolutePath(source.topology.path), source.bytes, project)
         } catch {
             throw ClusterError(
                 "this topology cannot be read"

@@ -1,11 +1,13 @@
 import CommandKit
+import Experiments
 import JSON
 public import Topology
 
 /// `atoll topology`: looks at topology files without starting anything.
 public enum TopologyCommand {
     static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
-        let name = command.positional(at: 0) ?? StartCommand.defaultTopology
+        let project = Files.exists(ProjectFile.fileName) ? ProjectFile.fileName : nil
+        let name = command.positional(at: 0) ?? project ?? StartCommand.defaultTopology
         let result =
             command.spec.verb == "check"
             ? self.validateTopology(name)
@@ -45,7 +47,7 @@ public enum TopologyCommand {
     ) -> (output: String, exitCode: Int32) {
         do throws(TopologyError) {
             return (
-                output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.success
+                output(try ProjectFile.loadTopology(nameOrPath, files: files)), ExitCode.success
             )
         } catch {
             let count = error.diagnostics.count

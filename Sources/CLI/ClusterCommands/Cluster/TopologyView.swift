@@ -38,14 +38,20 @@ extension Topology {
     }
 
     private var regionTable: String {
+        let hasSmallRegions = self.regions.contains { $0.nodes.count < self.replicationFactor }
         let headings = ["rank", "region", "endpoint", "nodes", "zones"]
-        var table = ReportTable(indent: 2, headings: headings)
+        var table = ReportTable(
+            indent: 2,
+            headings: headings + (hasSmallRegions ? ["replicas"] : [])
+        )
         for region in self.regions {
-            table.addRow([
+            let cells: [TableCell] = [
                 .number("\(region.id.rank)"), .plain(region.name),
                 .plain("http://127.0.0.1:\(region.port)"), .number("\(region.nodes.count)"),
                 .plain(region.zones.joined(separator: " ")),
-            ])
+            ]
+            let replicas = TableCell.number("\(self.replicaCount(in: region))")
+            table.addRow(cells + (hasSmallRegions ? [replicas] : []))
         }
         return table.rendered(.plain)
     }
@@ -229,7 +235,7 @@ extension Topology {
         return [
             "name": .string(region.name), "rank": .integer(region.id.rank),
             "port": .integer(region.port), "zones": .array(region.zones.map { .string($0) }),
-            "nodes": .array(nodes),
+            "replicas": .integer(self.replicaCount(in: region)), "nodes": .array(nodes),
         ]
     }
 

@@ -12,20 +12,28 @@ enum HealCommand {
                 hint: "atoll faults lists the IDs."
             )
         }
+        var wait = HealedOutageView.defaultWait
+        if let text = command.optionValue("--wait") {
+            wait = try OptionValueParser.parseDuration(option: "--wait", text: text)
+        }
         let client = try ControlClient(for: command)
         let view = FaultView(console.style, clusterOption: command.clusterOption)
         let printsText = !command.hasOption("--json")
         let request = HealFaultsRequest { $0.id = id }
         let requestedAt = LocalTimeFormat.now
-        func printOutage(after heal: HealFaultsResult, waits: Bool) {
-            guard printsText else { return }
-            HealedOutageView(
+        func printOutage(after heal: HealFaultsResult, json: JSONValue, wait: UInt64) {
+            let view = HealedOutageView(
                 client: client,
                 console: console,
                 heal: heal,
                 requestedAt: requestedAt,
                 clusterOption: command.clusterOption
-            ).printResult(waits: waits)
+            )
+            guard !printsText else { return view.printResult(wait: wait) }
+            let outage = view.fetchResult(wait: wait, showsProgress: false)
+            console.print(
+                json.addingMembers(["outage": outage.map(JSONValue.init(encoding:)) ?? .null])
+            )
         }
         switch try client.callRouteForResult(
             SupervisorAPI.heal,
@@ -37,8 +45,7 @@ enum HealCommand {
                 throw ClusterError(error.message, hint: error.hint ?? "")
             }
             if printsText { console.print(view.renderHealReport(report, isAll: id == nil)) }
-            if !printsText { console.print(error.details) }
-            printOutage(after: report, waits: false)
+            printOutage(after: report, json: error.details, wait: 0)
             return ExitCode.failed
         case .success(var reply):
             if printsText { console.print(view.renderHealReport(reply.value, isAll: id == nil)) }
@@ -54,8 +61,7 @@ enum HealCommand {
                 (isRebuilt, healed["refill"]) = try rebuild.waitForRebuild(after: fault)
                 reply.json["healed"] = [healed]
             }
-            if !printsText { console.print(reply.json) }
-            printOutage(after: reply.value, waits: isRebuilt)
+            printOutage(after: reply.value, json: reply.json, wait: isRebuilt ? wait : 0)
             return isRebuilt ? ExitCode.success : ExitCode.failed
         }
     }

@@ -4,7 +4,7 @@ import ControlAPI
 import EventLoop
 import OperatingSystem
 
-/// Prints the result of the outage that a heal has ended, if generated traffic measured it.
+/// Prints the result of the outage that a heal has ended, if it had clients.
 struct HealedOutageView {
     let client: ControlClient
     let console: Console
@@ -14,31 +14,38 @@ struct HealedOutageView {
     /// The options that select the cluster in suggested commands.
     let clusterOption: String
 
-    /// The longest wait for the final result, which usually takes 3 to 5 s.
-    private static let waitMaxNanoseconds: UInt64 = 15_000_000_000
-    private static let intervalMilliseconds: UInt64 = 200
+    /// The longest wait for the final result in nanoseconds; it usually takes 2 to 5 s.
+    static let defaultWait: UInt64 = 15_000_000_000
+    private static let intervalMilliseconds: UInt64 = 100
     private static let clockToleranceSeconds = 0.5
 
-    /// Prints the final result, or the figures so far if that takes too long or `waits` is false.
-    func printResult(waits: Bool) {
-        guard var outage = self.fetchOutages().last(where: self.isHealed) else { return }
-        if waits, self.isEnding(outage) {
-            let isTerminal = isatty(STDOUT_FILENO) == 1
-            if isTerminal { self.console.print("Waiting for the result of the outage …") }
-            let first = outage
-            outage =
-                (try? MainLoop.run { loop in await self.waitUntilFinal(first, on: loop) }) ?? first
-            if isTerminal { self.console.eraseLine() }
-        }
-        self.console.print("\n" + OutageView(outage, self.console.style).text)
-        guard outage.state != .final else { return }
-        self.console.print("For the final result, run: atoll load status\(self.clusterOption)\n")
+    /// Returns the final result, or the figures so far if that takes longer than `wait`.
+    func fetchResult(wait: UInt64, showsProgress: Bool) -> OutageResult? {
+        guard let first = self.fetchOutages().last(where: self.isHealed) else { return nil }
+        guard wait > 0, self.isEnding(first) else { return first }
+        let isShown = showsProgress && isatty(STDOUT_FILENO) == 1
+        if isShown { self.console.print("Waiting for the result of the outage …") }
+        defer { if isShown { self.console.eraseLine() } }
+        let last = try? MainLoop.run { await self.waitUntilFinal(first, for: wait, on: $0) }
+        return last ?? first
     }
 
-    @MainLoop private func waitUntilFinal(_ first: OutageResult, on loop: EventLoop) async
-        -> OutageResult
+    /// Prints the result that ``fetchResult(wait:showsProgress:)`` returns.
+    func printResult(wait: UInt64) {
+        guard let outage = self.fetchResult(wait: wait, showsProgress: true) else { return }
+        self.console.print("\n" + OutageView(outage, self.console.style).text)
+        guard outage.state != .final else { return }
+        self.console.print("For the final result, run: atoll status\(self.clusterOption)\n")
+    }
+
+    @MainLoop private func waitUntilFinal(
+        _ first: OutageResult,
+        for wait: UInt64,
+        on loop: EventLoop
+    )
+        async -> OutageResult
     {
-        let deadline = loop.now + Self.waitMaxNanoseconds
+        let deadline = loop.now + wait
         var outage = first
         while self.isEnding(outage), loop.now < deadline {
             await loop.sleep(milliseconds: Self.intervalMilliseconds)

@@ -1,3 +1,4 @@
+import ClusterReports
 import CommandKit
 public import ControlAPI
 import JSON
@@ -16,7 +17,7 @@ public struct ConflictView {
         _ report: SupervisorAPI.WriteConflictList,
         limit: Int,
         table name: String?,
-        causes: ConflictCauseAnalysis,
+        causes: SupervisorAPI.ConflictCauses,
         clusterOption: String
     ) -> String {
         let conflicts = report.conflicts.prefix(limit)
@@ -59,13 +60,15 @@ public struct ConflictView {
         }
         if !causes.causes.isEmpty { text += "\n" + self.style.bold("By cause") + "\n" }
         text += LostWriteCauseView.render(
-            RunReport.LossCause.list(causes.causes).prefix(20),
-            total: causes.causes.count,
+            causes.causes.prefix(20).compactMap { try? $0.decoded(as: RunReport.LossCause.self) }[
+                ...
+            ],
+            total: causes.causeCount,
             indent: 0,
             style: self.style
         )
-        if let (count, isExact) = causes.discarded, count > 0 {
-            text += "conflicts discarded " + (isExact ? "" : "at least ")
+        if let count = causes.discarded, count > 0 {
+            text += "conflicts discarded " + (causes.isDiscardedExact ? "" : "at least ")
             text += DisplayFormat.pluralize(count, "acknowledged version") + "\n"
         }
         text += causes.notes.map {

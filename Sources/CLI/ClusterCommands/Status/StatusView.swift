@@ -6,7 +6,8 @@ public import ControlAPI
 public struct StatusView {
     private let status: ClusterStatus
     private let style: TextStyle
-    var hasPartitions = false
+    /// Nil if the nodes run on other hosts, which report their resident size instead.
+    var memory: MemoryUsage?
     var disk: DiskUsage?
     /// The options that select the cluster in suggested commands.
     var clusterOption = ""
@@ -21,6 +22,7 @@ public struct StatusView {
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
         text += MRSCTableReport.renderStatus(self.status.strong ?? [], style: self.style)
         text += self.disk?.render(self.style) ?? ""
+        text += self.memory?.text ?? ""
         let hosts = HostStatusView(
             self.status.hosts ?? [],
             cuts: self.status.cuts ?? [],
@@ -51,7 +53,6 @@ public struct StatusView {
         text += TimeScaleStatusView.render(self.status, style: self.style)
         text += UnreplicatedDataView.render(self.status.stranded, style: self.style)
         text += StreamStatusView.renderEarlyTrimWarning(self.status.shortStreams, style: self.style)
-        if self.hasPartitions { text += "\n" + self.partitionTable }
         if !self.status.faults.isEmpty {
             text +=
                 "\n"
@@ -160,26 +161,28 @@ public struct StatusView {
     }
 
     private var nodeTable: String {
+        let memoryHeading = self.memory == nil ? "resident" : "memory"
         var table = ReportTable(
             headings: [
-                "region", "node", "state", "pid", "port", "leads", "groups", "ring", "memory",
+                "region", "node", "state", "pid", "port", "leads", "groups", "ring", memoryHeading,
                 "clock", "disk", "up",
             ],
             shrinking: [
-                .drop("ring"), .drop("groups"), .drop("memory"), .drop("leads"), .drop("port"),
+                .drop("ring"), .drop("groups"), .drop(memoryHeading), .drop("leads"), .drop("port"),
                 .drop("pid"), .drop("up"),
             ]
         )
         for region in self.status.regions {
             for (index, node) in region.nodes.enumerated() {
                 let report = node.report
+                let bytes = self.memory.map { $0.nodeBytes[node.name] } ?? report?.residentBytes
                 table.addRow([
                     .plain(index == 0 ? region.name : ""),
                     .plain(node.name), Self.stateCell(for: node),
                     .count(node.pid), .count(node.port),
                     .count(report?.groups.leading), .count(report?.groups.total),
                     .number(Self.formatRingShare(of: node)),
-                    .number(report.map { DisplayFormat.bytes($0.residentBytes) } ?? "–"),
+                    .number(bytes.map(DisplayFormat.bytes) ?? "–"),
                     Self.clockOffsetCell(report?.clock.offsetNs ?? 0), Self.diskCell(for: node),
                     .number(report.map { DisplayFormat.duration($0.uptimeMs * 1_000_000) } ?? "–"),
                 ])
@@ -270,32 +273,5 @@ public struct StatusView {
         guard names.isEmpty else { return table.rendered(self.style) }
         let isKnown = self.status.leaderless.isEmpty
         return isKnown ? "no tables yet\n" : "cannot list the tables until a leader is available\n"
-    }
-
-    private var partitionTable: String {
-        var table = ReportTable(
-            headings: [
-                "table", "region", "partition", "leader", "term", "commit", "applied", "items",
-                "bytes",
-            ],
-            shrinking: [.drop("commit"), .drop("applied"), .drop("term"), .drop("bytes")]
-        )
-        for region in self.status.regions {
-            for report in TableReport.collectTables(in: region) {
-                for partition in report.partitions {
-                    let lead = partition.leaderReport
-                    table.addRow([
-                        .plain(report.name), .plain(region.name), .count(partition.position),
-                        lead.map { .plain($0.leader ?? "–") } ?? .bad("none"),
-                        .count(lead?.term), .count(lead?.commit), .count(lead?.applied),
-                        .count(lead?.items),
-                        .number(
-                            lead.map { DisplayFormat.bytes(UInt64(clamping: $0.bytes)) } ?? "–"
-                        ),
-                    ])
-                }
-            }
-        }
-        return table.rendered(self.style)
     }
 }

@@ -13,15 +13,18 @@ extension SupervisorCommands {
                 response.link + "\n"
             }
         }
-        let directory = ClusterDirectory(path: try self.client.cluster.directory)
+        let cluster = try self.client.cluster
+        let directory = ClusterDirectory(path: cluster.directory)
         let reply = try self.callSupervisor(SupervisorAPI.status)
         // The command measures the files, so that no process of the cluster waits for a busy disk.
         let disk = DiskUsage(measuring: directory, status: reply.value)
         var view = StatusView(reply.value, self.console.style)
-        view.hasPartitions = self.command.hasOption("--partitions")
+        view.memory = MemoryUsage(measuring: cluster, status: reply.value)
         view.clusterOption = self.command.clusterOption
         view.disk = disk
-        let json = reply.json.addingMembers(["disk": disk.json])
+        let json = reply.json.addingMembers([
+            "disk": disk.json, "memory": view.memory?.json ?? .null,
+        ])
         self.console.print(json, for: self.command, or: view.text)
         return ExitCode.success
     }

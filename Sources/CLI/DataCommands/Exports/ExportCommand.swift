@@ -96,10 +96,6 @@ struct ExportCommand {
 
     private func makeExportRequest() throws(ClusterError) -> JSONValue {
         var request: JSONValue = ["ExportFormat": self.format == .ion ? "ION" : "DYNAMODB_JSON"]
-        request["FilterSpecification"] = try ExportFilterBuilder.makeSpecification(
-            where: self.command.optionValue("--where"),
-            select: self.command.optionValue("--select")
-        )
         let end = try self.context.parsePastTime(option: "--at").map {
             JSONValue.number(RestoreTimeFormat.formatEpochSeconds($0))
         }
@@ -185,19 +181,15 @@ struct ExportCommand {
             context: self.context
         )
         try InterruptSignal.throwIfReceived()
-        let filter = request["FilterSpecification"]?.members?.compactMap(\.value.string) ?? []
         let response = try self.context.callOperation(
             "ExportTableToPointInTime",
             request,
             in: table.region,
             hints: [
-                "ValidationException": filter.map { "It was sent as: " + $0 }.joined(
-                    separator: "\n  "
-                ),
                 "InvalidExportTimeException":
                     "See \(self.context.formatAtollCommand("backups")). "
                     + "export-period in the topology is "
-                    + "the shortest period that --since accepts.",
+                    + "the shortest period that --since accepts."
             ]
         )
         let arn = response["ExportDescription"]?.stringMember("ExportArn") ?? ""
@@ -243,7 +235,7 @@ struct ExportCommand {
                 + self.stopwatch.formatElapsed(itemCount: items)
         )
         let isFullExport = self.format == .dynamoDBJSON && !self.command.hasOption("--since")
-        if isFullExport, !self.command.hasOption("--select"), Files.exists(location) {
+        if isFullExport, Files.exists(location) {
             let (keys, name) = (key.joined(separator: ","), json.stringMember("table") + "-copy")
             self.reporter.printText(
                 "  to import it: "

@@ -119,7 +119,7 @@ final class ExportFile {
             guard names.count <= self.columnsMax else {
                 throw ClusterError(
                     "the items have more than \(self.columnsMax) different attributes",
-                    hint: "Choose columns with --select, or use --format json."
+                    hint: "Use --format json."
                 )
             }
         }

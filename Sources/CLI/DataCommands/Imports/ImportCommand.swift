@@ -27,7 +27,7 @@ struct ImportCommand {
         ] where command.hasOption(one) && command.hasOption(other) {
             throw ClusterError(
                 "use \(one) or \(other), not both",
-                hint: "See atoll table import --help"
+                hint: "See atoll help table import"
             )
         }
         self.command = command

@@ -14,9 +14,9 @@ public enum TablesCommand {
         FILE…: describe-table output, a template, cdk.out, serverless.yml or Terraform JSON
         --key ATTRIBUTE: partition key of one table, named in place of FILE; id:N is a number
         --sort ATTRIBUTE: with --key: its sort key
-        --parameter NAME=VALUE: a parameter of the template; may be repeated
         --regions REGION,REGION: replica regions (default: those in the files, or all)
         --consistency MODE: eventual, or strong in three regions (default: as in the files)
+        --parameter NAME=VALUE: a parameter of the template; may be repeated
         --witness REGION: with --consistency strong: this region votes, but stores no items
         \(ReplicaPolicy.optionHelp)
         --skip-unreadable: skip tables, replicas and items that cannot be read

@@ -7,9 +7,9 @@ public enum CampaignCommand {
     public static let all = CommandSpec.parse(
         """
         campaign: run many seeds, a matrix of experiments or "atoll explore" on Ray or Slurm
-        [EXPERIMENT…]: files or built-in names (default: each seed runs "atoll sim")
+        [EXPERIMENT…]: files or built-in names (default: simulations that test Atoll itself)
         -- OPTIONS …: options for each run
-        --seeds A..B: the seeds for each cell of the matrix
+        --seeds A..B: the seeds for each combination of experiment, topology and values
         --address RAY: HOST:PORT, local, or auto: a running Ray, else local (default)
         --workers N: size of the private Ray cluster or the Slurm array
         --output FOLDER: folder for the results (default: under .atoll/campaigns)
@@ -22,12 +22,8 @@ public enum CampaignCommand {
         --binary FILE: the Atoll binary to run (default: this one)
         --slurm: run as a job array; all nodes must see the folder
         --timeout TIME: treat a longer run as hung (default 10m)
-        --shrink N: shrink one failure of each of the first N causes (default 10)
-        --shrink-for TIME: time limit for each shrink (default 2m)
-        --stop-after N: stop scheduling seeds after N failures
-        --again VERDICT: repeat runs that were wrong, undecided, crashed or hung
+        (--shrink N): shrink one failure of each of the first N causes (default 10)
         --json: print the summary as JSON
-        $ atoll campaign --seeds 1..100 -- --for 10s # simulations
         $ atoll campaign lose-a-region gray-link --seeds 1..200 # two experiments
         $ atoll campaign --resume night # continue, or show the results again
         = PASS: every run passed

@@ -20,7 +20,6 @@ import Topology
         --no-immediate: do not turn on immediate mode: tables need waiters, reads can be stale
         --keep-credentials: let the command use your AWS credentials and reach AWS
         \(LanguageAdapter.option)
-        (--with-atoll): use the environment of the with-atoll script
         $ atoll exec -- npm test # three regions
         $ atoll exec local -- go test ./... # one node that serves every region name
         $ atoll exec --like dynamodb-local -- npm test # a suite that expects port 8000
@@ -96,11 +95,7 @@ import Topology
         let cluster = temporary.cluster
         try temporary.installJavaShim(ports: [cluster.state.gatewayPort, port].compactMap { $0 })
         let keepsCredentials = self.command.hasOption("--keep-credentials")
-        let isWrapped = self.command.hasOption("--with-atoll")
-        var variables = temporary.clientEnvironment(
-            keepsCredentials: keepsCredentials,
-            isWrapped: isWrapped
-        )
+        var variables = temporary.clientEnvironment(keepsCredentials: keepsCredentials)
         if self.allowsPythonHooks {
             variables = temporary.addingPythonHooks(to: variables, for: self.command.program)
         }
@@ -206,10 +201,8 @@ import Topology
 
     private func handle(signal number: Int32) {
         guard let child = self.child else { exit(128 + number) }
-        // A terminal delivers Ctrl-C to the command too. `with-atoll` never forwards SIGINT.
-        if number == SIGINT, Self.isInForeground || self.command.hasOption("--with-atoll") {
-            return
-        }
+        // A terminal delivers Ctrl-C to the command too.
+        if number == SIGINT, Self.isInForeground { return }
         try? child.kill(number)
     }
 

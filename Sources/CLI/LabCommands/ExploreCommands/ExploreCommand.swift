@@ -15,29 +15,30 @@ public enum ExploreCommand {
         """
         explore: find bugs in your program by rerunning its tests with one fault at a time
         -- COMMAND …: the tests, such as pytest, npm test, go test, mvn test or rspec
-        --scope SCOPE: single-region, multi-region or all (default)
+        --budget DURATION: stop after this time; if any is left, also try pairs of faults
+        --test ID: explore only this test; may be repeated
         --effect EFFECT: try only this effect, such as lost-response or race; may be repeated
+        --scope SCOPE: try single-region, multi-region or all effects, and judge every table as a \
+        global table (default: try all, but only note what a table without replicas would lose)
+        --like EMULATOR: explore a suite that was written for moto or dynamodb-local
+        --replay FILE: repeat one finding
         --skip-effect EFFECT: leave this effect out; may be repeated
         --fail-on CLASS: also fail on this class of notes, such as read-back; may be repeated
         --declare FACT: describe an attribute or function, as in cache:load; may be repeated
         --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
         --include-test-code: also target the requests of fixtures and test functions
-        --test ID: explore only this test; may be repeated
         --unit UNIT: rerun a test (default), or its file if tests depend on each other
         --isolation KIND: run trials in a shared runner (default), or each in its own process
         --whole-command: rerun all of the command for each trial
         --list-tests SCRIPT: prints one test per line; COMMAND gets each as {} and $ATOLL_TEST
         \(LanguageAdapter.option)
-        --like EMULATOR: explore a suite that was written for moto or dynamodb-local
         --port PORT: serve DynamoDB on this port, for a program with a fixed endpoint
-        --budget DURATION: stop after this time, and use what is left for pairs
         --timeout DURATION: end a trial as hung (default: 65s plus three times its baseline)
         --no-resume: start over instead of continuing an unfinished exploration
         --no-fork: run the setup of a pytest test again for each trial
         --jobs N: run N trials at once, each on its own cluster (default 1)
         --shard I/N: explore only the Ith of N parts
         --seed N: vary the order of the trials (default 1)
-        --replay FILE: repeat one finding
         --emit-test: write a regression test for each finding
         --accepted FILE: findings that do not fail the run (default atoll-accepted.txt)
         --accept: add this run's findings to that file

@@ -80,6 +80,9 @@ struct ExperimentDraft {
             "steps:", "  - {at: 5s, fault: region-down \(region) --for \(outage)s}",
             "# The limit on downtime is the time that this routing needs. Use your own objective.",
             "expect: [rto < \(self.routing.downtimeLimit)s, lost = 0]",
+            "scenarios:  # an MREC table loses the last writes of a region that never returns",
+            "  region-lost:",
+            "    expect: [rto < \(self.routing.downtimeLimit)s, lost >= 0, missing >= 0]",
         ]
     }
 

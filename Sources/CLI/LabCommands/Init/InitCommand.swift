@@ -1,4 +1,5 @@
 public import CommandKit
+import Experiments
 import TableTemplates
 import Topology
 import UserText
@@ -14,7 +15,7 @@ public enum InitCommand {
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        let path = command.positional(at: 0) ?? "atoll.yaml"
+        let path = command.positional(at: 0) ?? ProjectFile.fileName
         guard !path.isEmpty, !path.contains("/") else {
             throw UsageError(
                 "\"atoll init\" takes the name of a file in the current folder",
@@ -60,11 +61,7 @@ public enum InitCommand {
                 ? "Next: atoll run \(word) --check\n"
                 : survey.input != nil
                     ? "Next: atoll run \(word)\n"
-                    : """
-                    Next: atoll run \(word) --all-orders  # finds results that one copy never gives
-                    Then: atoll run \(word)  # measures the loss of a region
-
-                    """
+                    : "Next: atoll test\(path == ProjectFile.fileName ? "" : " " + word)\n"
         )
         return ExitCode.success
     }

@@ -14,15 +14,14 @@ public struct ReplayCommand {
         replay: play back a finished run or a simulation seed in the dashboard
         [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest); with --seed: a \
         topology
-        --seed N: simulate this seed, as "atoll sim" does, and show every message
-        \(SimOptions.scenarioHelp)
-        --check WHAT: all (default), or history to continue past a violated invariant
-        --bug NAME: inject this bug into the database core
+        --seed N: simulate a cluster under random faults, and show every message
+        \(SimOptions.hiddenScenarioHelp)
+        (--check WHAT): all (default), or history to continue past a violated invariant
+        (--bug NAME): inject this bug into the database core
         --output FILE: save the dashboard and its timeline as one HTML file
         (--worker): print the timeline for a parent process
         $ atoll replay lose-a-region # the latest run of an experiment
         $ atoll replay --seed 17 # a simulated cluster: every message, every replica
-        $ atoll replay --seed 2 --for 10s --bug acknowledged-before-commit # see a bug happen
         $ atoll replay --seed 17 --output seed-17.html # save a file to share
         """
     )

@@ -94,10 +94,15 @@ struct ReportCommand {
 
     private func measureRunningCluster() throws(ClusterError) -> RunDirectory {
         let text = self.command.optionValue("--since") ?? ""
-        guard let span = try? UnitValueParser.parseDuration(text) else {
+        let now = LocalTimeFormat.now
+        let span = try? UnitValueParser.parseDuration(text)
+        guard
+            let start = span.map({ now - min(now, $0) }) ?? RestoreTimeFormat.parse(text, now: now),
+            start <= now
+        else {
             throw ClusterError(
-                "--since \(text) is not a duration",
-                hint: "For example: --since 10m"
+                "--since \(text) is not a duration or a time in the past",
+                hint: "For example: --since 10m, or --since 14:05"
             )
         }
         let measurement = ManualFaultMeasurement(
@@ -106,8 +111,8 @@ struct ReportCommand {
         )
         return try measurement.measure(
             cluster: self.command.optionValue("--cluster"),
-            last: span,
-            periodText: text
+            since: start,
+            periodText: span == nil ? "since \(text)" : "the last \(text)"
         )
     }
 }

@@ -74,7 +74,7 @@ struct RunSetView {
     }
 
     var header: String {
-        let name = self.report.kind == .vary ? "setting" : "scenario"
+        let name = self.report.kind.variesSettings ? "setting" : "scenario"
         return self.style.dim(
             self.line(
                 name: name,
@@ -103,6 +103,10 @@ struct RunSetView {
         var table = self.header + self.report.rows.map(self.render).joined()
         let legend = self.regions.enumerated().map { "\($0 + 1) = \($1)" }.joined(separator: ", ")
         if !legend.isEmpty { table += self.style.paragraph("Regions: " + legend, indent: 2) }
+        if let signOff = self.report.signOff {
+            let view = SignOffView(style: self.style)
+            return (isVerbose ? table + "\n" : "") + view.render(signOff, of: self.report)
+        }
         let verdict =
             self.style.headline(self.report.verdict, reason: self.report.reason)
             + self.style.notices(
@@ -110,6 +114,12 @@ struct RunSetView {
                 assumptions: self.report.assumptions
             )
             + self.report.tableNotes.map { self.style.paragraph($0, indent: 2) }.joined()
+        if let headroom = self.report.headroom, !isVerbose {
+            let failure = self.report.rows.first {
+                $0.values["production"] == headroom.failsAt.map { "\($0)/s" }
+            }
+            return (failure.map { self.renderCause(of: [$0]) + "\n" } ?? "") + verdict
+        }
         let groups = self.report.rowsByCause
         var blocks = [self.style.paragraph(self.report.title, indent: 0) + table]
         blocks += (isVerbose ? groups.joined().map { [$0] } : groups).map(self.renderCause)

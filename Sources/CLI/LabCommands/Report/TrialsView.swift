@@ -68,7 +68,7 @@ public struct TrialsView {
     /// Lists calls in aligned columns, which a `ReportTable` cannot do with lines between its rows.
     private func table(of calls: [Call], includingRequests: Bool) -> String {
         let regions = Self.align(calls.map(\.region), widthMax: 20)
-        let callers = zip(regions, Self.align(calls.map(\.customer), widthMax: 2)).map {
+        let callers = zip(regions, Self.align(calls.map(\.customer), widthMax: 12)).map {
             "\($0)  \($1)"
         }
         let room = self.style.pageWidth - 32 - TerminalText.displayWidth(of: callers.first ?? "")

@@ -20,9 +20,10 @@ enum ListExperimentsCommand {
         }
         var table = ReportTable(indent: 2)
         for (name, title) in experiments { table.addRow([.plain(name), .dim(title)]) }
+        let own = ProjectFile.fileName
+        let project = Files.exists(own) ? "Run this project's: atoll run \(own)\n" : ""
         console.print(
-            "Experiments:\n" + table.rendered(console.style) + """
-
+            "Experiments:\n" + table.rendered(console.style) + "\n" + project + """
                 Run one:            atoll run lose-a-region
                 Test your program:  atoll run -- npm test
                 Test your service:  atoll run --probe http://localhost:8080/ -- npm start

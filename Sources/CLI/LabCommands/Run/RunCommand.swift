@@ -56,6 +56,7 @@ struct RunCommand {
         try self.applyProbeOptions(command, to: &plan)
         try self.applyApplicationOptions(command, to: &plan)
         try self.applyClockOption(command, to: &plan)
+        try plan.applyProduction()
         try plan.withholdValues(of: command, varied: ChildRun.variedNames)
         return plan
     }

@@ -16,10 +16,13 @@ struct RunSetArguments {
     /// The command with only the options that every run gets.
     private let common: ParsedCommand
 
+    /// The options that each make a set.
+    private static let setOptions = ["--scenarios", "--vary", "--headroom"]
     private static let searchOptions = ["--budget", "--seed"]
     /// The options that only a set accepts.
     static let options =
-        ["--scenarios", "--vary", "--jobs", "--timeout", "--ray", "--include"] + searchOptions
+        ["--scenarios", "--vary", "--headroom", "--jobs", "--timeout", "--ray", "--include"]
+        + searchOptions
     /// The options that may differ when a set is continued.
     private static let neutralOptions = [
         "--jobs", "--timeout", "--json", "--baseline", "--output", "--ray", "--verbose",
@@ -27,7 +30,9 @@ struct RunSetArguments {
     private static let jobsMax = 32
 
     /// Returns nil if the command is a single run.
-    init?(_ command: ParsedCommand) throws(UsageError) {
+    ///
+    /// With `isTest`, the command has the scenarios of `atoll test`.
+    init?(_ command: ParsedCommand, isTest: Bool = false) throws(UsageError) {
         try Self.rejectInapplicableOptions(command)
         guard Self.isSet(command) else { return nil }
         let selection = Self.selection(in: command)
@@ -38,13 +43,27 @@ struct RunSetArguments {
         common.options.removeAll {
             (Self.options + Self.neutralOptions + ["--repeat"]).contains($0.name)
         }
-        let fixed = Self.takeScenarioParameters(from: &common, scenarios: scenarios)
-        let plan = try RunSetPlan(
-            scenarios: scenarios,
-            varied: Self.parseVariedSettings(command),
-            fixed: fixed,
-            repeatCount: RunCommand.parseRepeatCount(command)
-        ) { extra throws(UsageError) in try Self.loadPlan(common, adding: extra) }
+        if command.hasOption("--headroom"), try RunCommand.loadPlan(common).steps.isEmpty,
+            !common.hasOption("--scenario")
+        {
+            common.options.append(("--scenario", "region-dead"))
+        }
+        let fixed = isTest ? [] : Self.takeScenarioParameters(from: &common, scenarios: scenarios)
+        let load: RunSetPlan.Loader = { [common] extra throws(UsageError) in
+            try Self.loadPlan(common, adding: extra)
+        }
+        let plan =
+            if isTest {
+                try RunSetPlan(testing: scenarios, load: load)
+            } else {
+                try RunSetPlan(
+                    scenarios: scenarios,
+                    varied: Self.parseVariedSettings(command),
+                    fixed: fixed,
+                    repeatCount: RunCommand.parseRepeatCount(command),
+                    load: load
+                )
+            }
         let redaction = plan.base.redaction(of: command)
         (self.command, self.common, self.plan) = (command, common, plan)
         self.shown = redaction.shown
@@ -55,7 +74,8 @@ struct RunSetArguments {
 
     /// The name under which the set is saved.
     var name: String {
-        let kind = self.command.hasOption("--scenarios") ? "scenarios" : "vary"
+        guard self.plan.tested == nil else { return self.plan.base.name + "-test" }
+        let kind = Self.setOptions.first(where: self.command.hasOption)?.dropFirst(2) ?? ""
         return "\(self.plan.base.name)-\(self.isRandom ? "random" : kind)"
     }
 
@@ -82,7 +102,9 @@ struct RunSetArguments {
         options.included = self.command.optionValues("--include")
         options.repeatCount = try RunCommand.parseRepeatCount(self.command)
         options.directory = self.command.optionValue("--output") ?? ""
-        options.command = (["atoll", "run"] + self.words(in: self.shown, omitting: ["--json"]))
+        let (verb, implied) = self.plan.tested == nil ? ("run", []) : ("test", ["--scenarios"])
+        options.command =
+            (["atoll", verb] + self.words(in: self.shown, omitting: ["--json"] + implied))
             .map(TextEscaper.quoteForShell).joined(separator: " ")
         if let text = self.command.optionValue("--jobs") {
             guard let jobs = Int(text), (1...Self.jobsMax).contains(jobs) else {
@@ -125,7 +147,7 @@ struct RunSetArguments {
     // MARK: Rows
 
     private static func isSet(_ command: ParsedCommand) -> Bool {
-        command.hasOption("--scenarios") || command.hasOption("--vary")
+        self.setOptions.contains(where: command.hasOption)
     }
 
     private static func selection(in command: ParsedCommand) -> [String] {
@@ -207,6 +229,18 @@ struct RunSetArguments {
         }
         guard self.isSet(command) else {
             return try reject(self.options, "needs --scenarios or --vary", hint: "Omit it.")
+        }
+        if command.hasOption("--headroom") {
+            try reject(
+                ["--scenarios", "--vary", "--repeat", "--baseline", "--ray"],
+                "cannot be combined with --headroom",
+                hint: "Omit it. To choose the fault, use --scenario NAME."
+            )
+            try reject(
+                ["--cluster", "--hold", "--keep", "--seeds", "--both"],
+                "cannot be combined with --headroom"
+            )
+            return
         }
         if !selection.isEmpty { try reject(["--scenario"], "cannot be combined with --scenarios") }
         let conflict = "cannot be combined with --scenarios or --vary"

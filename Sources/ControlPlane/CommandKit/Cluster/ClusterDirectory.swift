@@ -139,6 +139,9 @@ extension ClusterDirectory {
         )
     }
 
+    /// The cluster that `$ATOLL_CLUSTER` names, which commands use if several are running.
+    public static var preferredName: String? { getenv("ATOLL_CLUSTER").map { String(cString: $0) } }
+
     /// All clusters that run here.
     public static var running: [ClusterState] {
         Files.entryNames(in: self.root).compactMap { ClusterState.read(from: Self(cluster: $0)) }
@@ -195,6 +198,7 @@ extension ClusterDirectory {
             )
         }
         guard states.count == 1 else {
+            if let chosen = states.first(where: { $0.name == self.preferredName }) { return chosen }
             let names = states.map(\.name).joined(separator: ", ")
             throw ClusterError(
                 "several clusters are running: \(names)",

@@ -207,12 +207,15 @@ extension ClusterState {
         if isDefault, self.name == StartCommand.defaultTopology, self.portOffset == 0 {
             return "atoll up" + options
         }
+        let offset = self.portOffset == 0 ? "" : " --port-offset \(self.portOffset)"
+        // Plain `atoll up` resumes the project's cluster.
+        if self.name == "atoll" { return "atoll up" + offset + options }
         let isBuiltIn = self.topology.hasPrefix(BuiltInFiles.topologies + "/")
         let builtInName = self.topology.dropFirst(BuiltInFiles.topologies.count + 1)
             .dropLast(".yaml".count)
         let topology = isBuiltIn ? String(builtInName) : self.topology
         return "atoll up \(TextEscaper.quoteForShell(topology)) --cluster \(self.name)"
-            + (self.portOffset == 0 ? "" : " --port-offset \(self.portOffset)") + options
+            + offset + options
     }
 }
 

@@ -83,7 +83,7 @@ public struct ArgumentParser: Sendable {
             throw UsageError(
                 "unknown command \"\(argv[0])\"",
                 hint: self.commands.suggestCommand(for: argv[0])
-                    + "\"atoll --help\" lists the commands."
+                    + "\"atoll help all\" lists the commands."
             )
         }
         let known = group.map(\.verb)
@@ -155,7 +155,7 @@ public struct ArgumentParser: Sendable {
             throw UsageError(
                 "\"atoll \(spec.name)\" has no option \"\(name)\"",
                 hint: self.didYouMean(name, among: known)
-                    + "\"atoll \(spec.name) --help\" lists its options."
+                    + "\"atoll help \(spec.name)\" lists its options."
             )
         }
         guard let valueName = option.value else {

@@ -17,7 +17,7 @@ public struct CommandSpec: Sendable {
         /// How help names the value; nil for a switch.
         public var value: String?
         public var help: String
-        /// Given by other commands; absent from help.
+        /// Given by other commands or by tests of Atoll itself; absent from help.
         public var isInternal: Bool
 
         /// `--for DURATION`.
@@ -40,7 +40,7 @@ public struct CommandSpec: Sendable {
     public var exitStatuses: [String] = []
     /// Whether the command takes a program and its arguments after `--`.
     public var runsProgram = false
-    /// Started by other commands; absent from the list of commands.
+    /// Started by other commands or by tests of Atoll itself; absent from the list of commands.
     public var isInternal: Bool
 
     public var name: String { self.path.joined(separator: " ") }
@@ -81,7 +81,7 @@ extension [CommandSpec] {
         if let advice = Self.hintForMissingCommand(word) { return advice + "\n  " }
         let synonyms = [
             "start": "up", "stop": "down", "pause": "fault pause-replication",
-            "outage": "fault region-down",
+            "outage": "fault region-down", "clusters": "cluster list",
         ]
         let exactMatches = self.shown.filter { $0.verb == word }
         let near =
@@ -95,12 +95,6 @@ extension [CommandSpec] {
     private static func hintForMissingCommand(_ word: String) -> String? {
         let lines: [String]
         switch word {
-        case "log", "logs":
-            lines = [
-                "Recent client requests: atoll requests",
-                "Recent cluster events: atoll status",
-                "Process logs: *.log and nodes/*/node.log in \(ClusterDirectory.root)/CLUSTER",
-            ]
         case "dashboard", "ui", "web":
             lines = [
                 "\"atoll up\" prints the dashboard's address, by default http://127.0.0.1:8090",
@@ -132,7 +126,7 @@ extension CommandSpec {
     ///     [MORE…]: others                       any number of words
     ///     --wipe: its disk is lost too          options, some with a value
     ///     --for DURATION: how long
-    ///     (--worker): be a child                in parentheses what only other commands write
+    ///     (--worker): be a child                in parentheses what users do not type
     ///     $ atoll fault kill us-east-1-a # why  examples
     ///     -- PROGRAM …: what is run             it takes a program behind two dashes
     ///     = it is dead                          what the exit statuses mean, from 0 on

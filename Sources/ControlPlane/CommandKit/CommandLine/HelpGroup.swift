@@ -1,64 +1,63 @@
 /// The commands for one task, which help lists under one heading.
 struct HelpGroup {
     var heading: String
-    /// The commands that `atoll --help` describes.
-    ///
-    /// Only these may be verbs without a noun.
+    /// The commands that `atoll help` describes.
     var featured: [(name: String, summary: String)] = []
-    /// The first words of the remaining commands, which `atoll --help` only names.
+    /// The first words of the remaining commands, which only `atoll help all` lists.
     var others: [String]
 
     /// The first words of all commands in the group, in display order.
     var words: [String] { self.featured.map(\.name) + self.others }
 
-    /// All groups.
+    /// All groups, starting with Atoll's three uses.
     ///
-    /// `atoll --help` prints one line per group and one per featured command.
+    /// `atoll help` must fit one screen: at most 15 featured commands, in 30 lines.
     static let all = [
         HelpGroup(
-            heading: "Run a cluster",
+            heading: "Launch a cluster",
             featured: [
-                ("up", "start a cluster: three regions, nine nodes"),
+                ("up", "start a cluster; by default, three regions of three nodes"),
+                ("env", "print the variables that point AWS SDKs at the cluster"),
+                ("status", "show regions, nodes, tables and active faults"),
+                ("logs", "print the logs of the cluster's processes"),
                 ("down", "stop the cluster and keep its data"),
-                ("status", "show regions, nodes, tables, leaders and active faults"),
-                ("local", "replace DynamoDB Local: one node, with the same flags"),
-            ],
-            others: ["top", "ring", "load", "cluster", "region", "node", "topology", "agent"]
-        ),
-        HelpGroup(
-            heading: "Test and measure",
-            featured: [
-                ("init", "write a first experiment for the application in this folder"),
-                ("run", "inject faults while your program runs; measure RPO and RTO"),
                 ("exec", "run a command against a temporary cluster"),
-                ("explore", "find bugs by rerunning your tests with one fault at a time"),
-                ("demo", "play a short demo of multi-region behavior"),
             ],
-            others: ["example", "report", "replay", "cost", "sim", "campaign", "history"]
+            others: ["local", "top", "ring", "cluster", "region", "node", "topology", "agent"]
         ),
         HelpGroup(
-            heading: "Inject faults",
+            heading: "Run chaos and failover experiments",
             featured: [
                 ("fault", "inject a fault: region outage, network partition, clock skew, …"),
-                ("heal", "remove a fault and verify recovery"),
+                ("heal", "remove a fault, and print your clients' downtime and lost writes"),
+                ("init", "write a first experiment for the application in this folder"),
+                ("test", "test your application in every way, and write its sign-off"),
+                ("run", "inject faults while your program runs; measure RPO and RTO"),
+                ("explore", "find bugs by rerunning your tests with one fault at a time"),
             ],
-            others: ["faults", "pending", "deliver", "route"]
+            others: ["faults", "load", "route", "report", "replay", "example", "campaign"]
         ),
         HelpGroup(
-            heading: "Watch replication",
-            others: ["lag", "diff", "conflicts", "transactions", "requests"]
+            heading: "Demonstrate consistency",
+            featured: [
+                ("demo", "play a short demo, such as a lost update or a stale read"),
+                ("conflicts", "list the writes that last writer wins has discarded"),
+            ],
+            others: ["lag", "diff", "pending", "deliver", "transactions", "history"]
         ),
         HelpGroup(
             heading: "Work with data",
-            others: ["tables", "table", "sql", "snapshots", "snapshot", "backups", "backup"]
+            others: [
+                "tables", "table", "sql", "requests", "snapshots", "snapshot", "backups", "backup",
+            ]
         ),
         HelpGroup(
             heading: "Use streams and alarms",
             others: ["streams", "stream", "triggers", "trigger", "alarms", "alarm"]
         ),
         HelpGroup(
-            heading: "Check capacity and caches",
-            others: ["capacity", "partitions", "partition", "dax"]
+            heading: "Check capacity, cost and caches",
+            others: ["capacity", "cost", "partitions", "partition", "dax"]
         ),
         HelpGroup(heading: "Control access", others: ["keys", "key", "policy", "audit"]),
         HelpGroup(heading: "About Atoll", others: ["version", "operations", "completion"]),

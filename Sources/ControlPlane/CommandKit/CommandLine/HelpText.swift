@@ -1,9 +1,11 @@
 /// Renders help from the same specifications that the parser reads.
 ///
-/// `--help` is cut to one screen, so specifications list the most useful entries first. `atoll
-/// help` shows everything.
+/// `atoll COMMAND --help` shows only the first options and examples, so specifications list the
+/// most useful ones first. `atoll help COMMAND` shows all of them.
 public struct HelpText {
-    public static let screenRows = 24
+    /// With these, the short help of a command fits a terminal of 24 rows.
+    private static let briefOptionCount = 6
+    private static let briefExampleCount = 3
     static let purpose = "DynamoDB global tables on one machine, with lag, conflicts and failover"
     static let exits = "0 success or PASS, 1 error or FAIL, 2 usage error or INCONCLUSIVE"
 
@@ -18,11 +20,10 @@ public struct HelpText {
         self.style.width = self.width
     }
 
-    /// Help for one command, for a noun such as `fault`, or for everything.
+    /// Help for one command, for a noun such as `fault`, for `all` commands, or the overview.
     public func render(for path: [String], isFull: Bool = false) throws(UsageError) -> String {
-        guard let noun = path.first else {
-            return isFull ? self.index : self.overview
-        }
+        guard let noun = path.first else { return self.overview }
+        guard path != ["all"] else { return self.index }
         let verbs = path.count == 1 ? self.commands.subcommands(of: noun) : []
         if let spec = self.commands.first(where: { $0.path == path }),
             verbs.isEmpty || !spec.isInternal
@@ -38,29 +39,28 @@ public struct HelpText {
         let word = path.joined(separator: " ")
         throw UsageError(
             "unknown command \"\(word)\"",
-            hint: self.commands.suggestCommand(for: word) + "\"atoll help\" lists all commands."
+            hint: self.commands.suggestCommand(for: word) + "\"atoll help all\" lists the commands."
         )
     }
 
-    /// The text of `atoll --help`, which names every command on one screen.
+    /// The text of `atoll help`, which shows the main commands of each use on one screen.
     private var overview: String {
-        let groups = HelpGroup.allGroups(for: self.commands)
+        let groups = HelpGroup.all.filter { !$0.featured.isEmpty }
         let nameWidth = groups.flatMap(\.featured).map(\.name.count).max() ?? 0
         var text = "\(self.style.bold("atoll")): \(Self.purpose)\n\n"
         for group in groups {
-            let others = group.others.joined(separator: ", ")
-            text += self.style.bold(group.heading)
-            text += group.featured.isEmpty ? ": \(others)\n" : " (also: \(others))\n"
+            text += self.style.bold(group.heading + ":") + "\n"
             for (name, summary) in group.featured {
                 let gap = String(repeating: " ", count: nameWidth - name.count)
                 text += "  \(name)\(gap)  \(summary)\n"
             }
+            text += "\n"
         }
-        return text
-            + "\n\"atoll COMMAND --help\" shows options; \"atoll help\" lists all commands.\n"
+        return text + "\"atoll COMMAND --help\" shows a command's main options.\n"
+            + "\"atoll help all\" lists every command, such as those for tables and resizing.\n"
     }
 
-    /// The text of `atoll help`, which lists every command and subcommand with its summary.
+    /// The text of `atoll help all`, which lists every command and subcommand with its summary.
     private var index: String {
         let shown = self.commands.shown
         var text = ""
@@ -79,36 +79,23 @@ public struct HelpText {
 
     // MARK: One command
 
-    /// The page, or as much of it as fits.
+    /// Renders the first options and examples, and says where the others are.
     private func renderBriefPage(_ spec: CommandSpec, subcommands verbs: [CommandSpec]) -> String {
         var brief = spec
-        var text = self.renderPage(spec, subcommands: verbs)
-        var explained = spec.shownOptions.count
-        while text.count(where: { $0 == "\n" }) > Self.screenRows, explained > 0 {
-            if brief.examples.count > 3 || !brief.exitStatuses.isEmpty {
-                (brief.examples, brief.exitStatuses) = (Array(brief.examples.prefix(3)), [])
-            } else {
-                explained -= 1
-            }
-            brief.options = Array(spec.shownOptions.prefix(explained))
-            text =
-                self.renderPage(
-                    brief,
-                    subcommands: verbs,
-                    moreOptions: spec.shownOptions.dropFirst(explained).map(\.name)
-                )
-                + "\n\"atoll help \(spec.name)\" shows the full help.\n"
+        brief.options = Array(spec.shownOptions.prefix(Self.briefOptionCount))
+        brief.examples = Array(spec.examples.prefix(Self.briefExampleCount))
+        let optionCount = spec.shownOptions.count
+        let hasAllOptions = brief.options.count == optionCount
+        guard !hasAllOptions || brief.examples.count < spec.examples.count else {
+            return self.renderPage(spec, subcommands: verbs)
         }
-        return text
+        brief.exitStatuses = []
+        let rest = hasAllOptions ? "more examples" : "all \(optionCount) options"
+        return self.renderPage(brief, subcommands: verbs)
+            + "\n\"atoll help \(spec.name)\" shows \(rest).\n"
     }
 
-    private func renderPage(
-        _ spec: CommandSpec,
-        subcommands verbs: [CommandSpec],
-        moreOptions more: [String] = []
-    )
-        -> String
-    {
+    private func renderPage(_ spec: CommandSpec, subcommands verbs: [CommandSpec]) -> String {
         func renderSection(_ title: String, _ body: String) -> String {
             body.isEmpty ? "" : "\n\(title):\n" + body
         }
@@ -116,7 +103,7 @@ public struct HelpText {
         let options = self.renderTable(spec.shownOptions.map { ($0.synopsis, $0.help) })
         return title.map { self.style.bold($0) + "\n" }.joined() + "\nusage: \(spec.usage)\n"
             + self.renderTable(spec.positionals.map { ($0.name, $0.help) })
-            + renderSection("options", options + self.renderWrappedList(more))
+            + renderSection("options", options)
             + renderSection("examples", self.renderExamples(spec.examples))
             + renderSection(
                 "exit status",
@@ -143,12 +130,5 @@ public struct HelpText {
         var table = ReportTable(indent: 2)
         for (name, help) in rows { table.addRow([.plain(name), .plain(help)]) }
         return table.rendered(self.style)
-    }
-
-    private func renderWrappedList(_ words: [String]) -> String {
-        ReportTable.wrapText(words.joined(separator: " "), at: min(self.width, 80) - 2).map {
-            "  \($0)\n"
-        }
-        .joined()
     }
 }

@@ -15,6 +15,7 @@ public enum ManualPage {
 
     private static let variables: KeyValuePairs = [
         "ATOLL_DIR": "where clusters and runs are kept (default .atoll)",
+        "ATOLL_CLUSTER": "the cluster to use if several are running; atoll env sets it",
         "ATOLL_HOME": "where topologies and experiments are looked up by name",
         "ATOLL_CONTAINER": "if 1, --listen and --api-listen default to 0.0.0.0",
         "ATOLL_API_TOKEN": "the token for --api-listen (default: a generated one)",

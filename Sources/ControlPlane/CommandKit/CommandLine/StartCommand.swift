@@ -36,7 +36,7 @@ public struct StartCommand: Sendable {
         var other = self
         other.command.positionals = [topology]
         other.command.options.removeAll {
-            (Self.dataResetOptions + ["--cluster"]).contains($0.name)
+            (Self.dataResetOptions + ["--cluster", "--regions", "--nodes"]).contains($0.name)
         }
         other.command.options.append(("--cluster", cluster))
         return other.arguments

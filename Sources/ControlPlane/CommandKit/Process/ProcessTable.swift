@@ -25,6 +25,11 @@ public enum ProcessTable {
         SystemProcess(pid).status?.state == .stopped
     }
 
+    /// A process's share of memory (PSS); nil if it has exited or belongs to another user.
+    public static func proportionalBytes(of pid: Int32) -> UInt64? {
+        SystemProcess(pid).proportionalBytes
+    }
+
     /// The identifier of the machine's current boot.
     public static let bootID = HostSystem.bootID
 

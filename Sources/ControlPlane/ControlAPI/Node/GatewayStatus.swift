@@ -131,6 +131,17 @@ extension GatewayAPI {
         @OmitIfNil public var faultId: String?
         /// The fault as data, in the form that the history has.
         @OmitIfNil public var injected: JSONValue?
+        /// A change to record in place of the text.
+        @OmitIfNil public var replica: ReplicaChange?
+        public init() {}
+    }
+
+    /// A replica that the supervisor created or deleted with a request that bypassed the gateway.
+    public struct ReplicaChange: ControlAPIMessage {
+        public var table = ""
+        public var region = ""
+        /// The source region of a new replica; nil for a deleted one.
+        @OmitIfNil public var source: String?
         public init() {}
     }
 }

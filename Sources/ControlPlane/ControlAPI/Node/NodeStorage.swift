@@ -17,11 +17,6 @@ extension NodeAPI {
         "/_atoll/keys",
         "Rereads the KMS keys."
     )
-    public static let reloadTrace = Route<NoParameters, Acknowledgment>(
-        .post,
-        "/_atoll/replica-trace",
-        "Rereads which table the node traces for the generated traffic."
-    )
     public static let logFinalStates = Route<NoParameters, Acknowledgment>(
         .post,
         "/_atoll/finals",

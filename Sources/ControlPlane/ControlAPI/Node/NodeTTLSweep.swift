@@ -13,6 +13,8 @@ extension NodeAPI {
         public var id: UInt64 = 0
         /// Whether to delete the items that another region would delete first, too.
         @ZeroIfAbsent public var includesOtherRegions = false
+        /// Items that expire within this time are deleted too, as if that time had passed.
+        @ZeroIfAbsent public var secondsAhead: UInt64 = 0
         public init() {}
     }
 

@@ -1,4 +1,5 @@
 import HTTP
+public import JSON
 
 extension SupervisorAPI {
     public static let timelineSize = Route<NoParameters, TimelineSizeInBytes>(
@@ -67,7 +68,19 @@ extension SupervisorAPI {
         public var expectations: [Expectation] = []
         /// The command that replays the run, which also identifies it.
         public var again = ""
+        @OmitIfNil public var goodput: Goodput?
         public init() {}
+
+        /// Rates per second since the run's first request, one for each `step` seconds.
+        public struct Goodput: ControlAPIMessage {
+            /// What is offered and served, such as `journeys`.
+            public var unit = ""
+            public var step = 0.0
+            public var offered: [Double] = []
+            public var attempts: [Double] = []
+            public var served: [Double] = []
+            public init() {}
+        }
 
         public struct Expectation: ControlAPIMessage {
             public var text = ""

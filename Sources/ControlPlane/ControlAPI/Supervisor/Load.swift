@@ -5,7 +5,7 @@ extension SupervisorAPI {
     public static let load = Route<NoParameters, LoadGeneratorStatus>(
         .get,
         "/v1/load",
-        "Reports the generated traffic."
+        "Reports the generated traffic, and the results of the latest outages."
     )
     public static let startLoad = Route<LoadGeneratorRequest, LoadGeneratorStatus>(
         .post,
@@ -28,6 +28,12 @@ extension SupervisorAPI {
         @OmitIfNil public var table: String?
         /// Whether clients leave a failed region, and return when it recovers.
         @OmitIfNil public var failover: Bool?
+        /// The requests per second that each region admits from a queue.
+        @OmitIfNil public var capacity: Int?
+        /// The longest wait in that queue; a request that would wait longer is rejected.
+        @OmitIfNil public var shedMs: Int?
+        /// How often a client repeats a request that fails.
+        @OmitIfNil public var retries: Int?
         public init() {}
     }
 
@@ -38,7 +44,7 @@ extension SupervisorAPI {
         public var settings: LoadGeneratorRequest?
         public var hotKey: String?
         public var regions: [Region] = []
-        /// The latest outages under generated traffic, the oldest first.
+        /// The latest outages that had clients, the oldest first.
         ///
         /// Nil if the supervisor is of a release that measures none.
         @OmitIfNil public var outages: [OutageResult]?

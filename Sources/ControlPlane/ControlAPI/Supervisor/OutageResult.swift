@@ -1,6 +1,6 @@
 public import JSON
 
-/// What the clients of `atoll load` experienced in one outage.
+/// What the cluster's clients experienced in one outage.
 ///
 /// Faults and crashes belong to one outage if each begins before the earlier ones' result is final.
 /// Times within an outage are in seconds from its start.
@@ -41,7 +41,7 @@ public struct OutageResult: ControlAPIMessage {
 
     /// A metric, with the same members as one of the `figures` in the report of a run.
     public struct Figure: ControlAPIMessage {
-        /// One of `detection`, `rto`, `rpo`, `lost` and `converged`.
+        /// One of `detection`, `rto`, `rpo`, `exposure`, `lost` and `converged`.
         public var name = ""
         /// For `rpo`, `by time` is the age of the oldest stranded write, and `writes` their number.
         public var scope: String?
@@ -91,7 +91,11 @@ public struct OutageResult: ControlAPIMessage {
     /// The time that the figures cover.
     public var measuredUntil = 0.0
     public var causes: [Cause] = []
-    /// In time order.
+    /// The measured requests of the user's own clients; nil in the results of earlier releases.
+    @OmitIfNil public var requests: Int?
+    /// The measured requests of `atoll load`; nil in the results of earlier releases.
+    @OmitIfNil public var generatedRequests: Int?
+    /// The moves of generated clients, in time order.
     public var moves: [Move] = []
     public var figures: [Figure] = []
     /// Empty if a whole region stopped, because no node remained to elect.

@@ -32,6 +32,36 @@ extension GatewayAPI {
         "Reports each region's requests, errors and latency per second."
     )
 
+    /// This is a POST so that only the cluster's user can read the bodies.
+    public static let requestWindow = Route<RequestWindowQuery, RequestWindowPage>(
+        .post,
+        "/_atoll/requests/window",
+        "Returns the recent client requests with their bodies, from which outages are measured."
+    )
+
+    public struct RequestWindowQuery: ControlAPIMessage {
+        /// The `next` of the previous page; nil for the first.
+        @OmitIfNil public var cursor: UInt64?
+        /// The first page may omit the requests that ended before this time.
+        public var sinceNs: UInt64 = 0
+        public init() {}
+    }
+
+    /// Requests in the gateway's own encoding, as base64; all times are of the monotonic clock.
+    public struct RequestWindowPage: ControlAPIMessage {
+        /// Finished requests, in the order of their ends.
+        public var finished = ""
+        /// The requests that still wait for a response; nil unless this is the last page.
+        @OmitIfNil public var waiting: String?
+        public var next: UInt64 = 0
+        /// The end of the last request that was skipped before this page, if any was.
+        @OmitIfNil public var skippedUntilNs: UInt64?
+        /// The start of the gateway.
+        public var startedAtNs: UInt64 = 0
+        public var nowNs: UInt64 = 0
+        public init() {}
+    }
+
     /// Logged requests whose tables, indexes and keys are still to be parsed from their bodies.
     public struct RequestLogWithRawBodies: ControlAPIMessage {
         public var page = RequestLogPage()
@@ -92,6 +122,10 @@ public struct LoggedRequest: ControlAPIMessage {
     public var isWrite: Bool?
     /// Whether all reads are strongly consistent; nil if there are none, or if that is unknown.
     public var isConsistent: Bool?
+    /// The update expressions of a write, without their values.
+    @OmitIfNil public var updates: [String]?
+    /// The condition expressions of a write; nil for a read, or if they are unknown.
+    @OmitIfNil public var conditions: [String]?
     /// The HTTP status; nil if the client got no response.
     public var status: Int?
     public var error: String?

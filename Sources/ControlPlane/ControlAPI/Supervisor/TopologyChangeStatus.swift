@@ -74,6 +74,8 @@ public struct TopologyChangeStatus: ControlAPIMessage {
     public struct ReplicaMoveCounts: ControlAPIMessage {
         public var region = ""
         public var replicas = 0
+        /// The replicas of each partition after the change, which a small region's size limits.
+        public var replicasPerPartition: Int?
         /// The moves that the hash ring requires, and that an even distribution would.
         public var byRing = 0
         public var ideal = 0

@@ -13,6 +13,24 @@ extension SupervisorAPI {
         "Reports one conflict."
     )
 
+    public static let conflictCauses = Route<ConflictsRequest, ConflictCauses>(
+        .get,
+        "/v1/conflict-causes",
+        "Groups the latest conflicts by the requests that lost."
+    )
+
+    public struct ConflictCauses: ControlAPIMessage {
+        /// The causes as a run's report lists them, the most serious first.
+        public var causes: [JSONValue] = []
+        public var causeCount = 0
+        /// The acknowledged versions that conflicts discarded; nil if their requests are unknown.
+        public var discarded: Int?
+        public var isDiscardedExact = false
+        /// Sentences about what the causes leave out.
+        public var notes: [String] = []
+        public init() {}
+    }
+
     public struct ConflictsRequest: ControlAPIMessage {
         /// The default is 50.
         @OmitIfNil public var limit: Int?

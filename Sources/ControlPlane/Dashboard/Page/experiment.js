@@ -3,6 +3,7 @@
 import { unservedTargets } from "atoll/application.js";
 import { make, put } from "atoll/elements.js";
 import { isKnown } from "atoll/film.js";
+import { makeGoodputChart } from "atoll/goodput.js";
 import { clock } from "atoll/state.js";
 
 const tones = { held: "held", broken: "broken", open: "unknown", undecided: "undecided" };
@@ -18,9 +19,10 @@ export function makeExperiment(root) {
   });
   const state = make("span", { class: "tone" });
   const body = make("tbody");
+  const goodput = makeGoodputChart();
   const heads = ["Expected", "Now", "Limit", "Previous run", "Result"].map((text) => make("th", { scope: "col" }, text));
   root.append(make("div", { class: "head" }, title, state), make("dl", {}, facts.map(({ box }) => box)),
-    make("table", {}, make("thead", {}, make("tr", {}, heads)), body));
+    make("table", {}, make("thead", {}, make("tr", {}, heads)), body), goodput.box);
 
   function drawRow({ text, limit, measured, previous, result }, place) {
     const row = body.rows[place] ?? body.appendChild(make("tr", {}, make("th", { scope: "row" }), [0, 1, 2, 3].map(() => make("td"))));
@@ -49,6 +51,7 @@ export function makeExperiment(root) {
     put(facts[1].value, isKnown(service.isServed) ? service.isServed ? "is served" : `is not served${where(service)}` : "unknown");
     facts[1].value.className = isKnown(service.isServed) ? service.isServed ? "held" : "broken" : "";
     put(facts[2].value, isKnown(experiment.waiting) ? String(experiment.waiting) : "unknown");
+    goodput.draw(experiment.goodput);
     experiment.expectations.forEach(drawRow);
     while (body.rows.length > experiment.expectations.length) body.lastChild.remove();
   }

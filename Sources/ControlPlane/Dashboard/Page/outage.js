@@ -1,4 +1,4 @@
-// The result of the current or latest outage under generated traffic, in the words of the terminal views.
+// The result of the current or latest outage, in the words of the terminal views.
 
 import { make, putWhole } from "atoll/elements.js";
 import { makeRenderer } from "atoll/widgets.js";

@@ -104,30 +104,25 @@ extension TopologyChangePlan {
         self.recordNodeChanges(in: region, from: former)
     }
 
-    /// Rejects a removal that would reduce a partition's replica count or zone spread.
+    /// Rejects a removal that would leave no node, or put a partition's replicas in fewer zones.
     private mutating func checkReplicaPlacement(
         without node: Topology.Node,
         of region: String,
         from former: ClusterMembership
     ) {
-        let factor = former.replicationFactor
         let rejection = NodeRemovalRejection(
             from: former.ringMembers(of: region, in: [.member]),
             to: self.membership.ringMembers(of: region, in: [.member]),
-            replicationFactor: factor
+            replicationFactor: former.replicationFactor
         )
         let reason: String
         switch rejection {
         case nil: return
         case .lastNode: reason = "\(node.name) is the last node of \(region)"
-        case .tooFewNodes(let left, _):
-            reason =
-                "without \(node.name), \(region) has \(left) node\(left == 1 ? "" : "s"), and "
-                + "replication-factor is \(factor)"
         case .tooFewZones:
             reason =
                 "\(node.name) is the last node of zone \(node.zone): without it two of a "
-                + "partition's \(factor) replicas would be in one zone"
+                + "partition's replicas would be in one zone"
         }
         self.reject(
             reason,
@@ -149,9 +144,13 @@ extension TopologyChangePlan {
     private mutating func recordNodeChanges(in region: String, from former: ClusterMembership) {
         let (before, after) = (former.nodes(of: region), self.membership.nodes(of: region))
         guard before != after else { return }
-        let steps = after.filter { !before.contains($0) }.map { node in
+        var steps = after.filter { !before.contains($0) }.map { node in
             node.name + (node.state == .joining ? " joins" : node.stays ? " stays" : " leaves")
         }
+        let (had, gets) = (
+            former.replicaCount(in: region), self.membership.replicaCount(in: region)
+        )
+        if had != gets { steps.append("replicas per partition go from \(had) to \(gets)") }
         self.differences.append(
             Difference(
                 subject: "nodes of \(region)",

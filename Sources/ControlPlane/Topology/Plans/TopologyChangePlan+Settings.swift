@@ -112,13 +112,14 @@ extension Topology {
             ] + (self.routing == nil ? [] : [self.globalPort, self.dnsPort])
         let limits = tables.reservedConcurrency.map { "\($0): \($1)" }.sorted()
             .joined(separator: ", ")
+        let partitions = tables.isImmediate ? 1 : self.fixedPartitionCount
         let live: [ConfigFileSetting] = [
             ConfigFileSetting(key: "link between zones", text: time(self.zoneLatency)),
             ConfigFileSetting(key: "replication", text: self.replication.text),
             ConfigFileSetting(key: "default-region", text: self.region(self.defaultRegion).name),
             ConfigFileSetting(
                 key: "partitions-per-table",
-                text: "\(self.partitionsPerNewTable)",
+                text: partitions.map { "\($0)" } ?? "automatic",
                 note: "applies to new tables"
             ),
             ConfigFileSetting(key: "control-plane-delay", text: time(tables.controlPlaneDelay)),

@@ -36,6 +36,19 @@ extension Catalog {
         }
     }
 
+    /// Returns the commands without effect to log before a new table, so that it uses every node.
+    ///
+    /// A table's ID is the log index of its command, and the ID decides its placement.
+    public func padding(before table: TableRecord, nextIndex: UInt64) -> [CatalogCommand] {
+        let count = RingCoverage.unsuitableIDCount(
+            from: TableID(nextIndex),
+            partitionCount: table.partitionCount,
+            replicationFactor: self.nodeList.replicationFactor,
+            ring: self.ring
+        )
+        return Array(repeating: .ring(.preferLeaders([])), count: count)
+    }
+
     /// Applies a command and returns the partitions whose replicas or preferred leader may have
     /// changed.
     mutating func apply(_ command: RingCommand, at index: UInt64) -> [PartitionID] {

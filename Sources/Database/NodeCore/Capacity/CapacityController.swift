@@ -24,6 +24,7 @@ struct CapacityController {
     private let localNode: NodeID
     private let regionName: String
     private var accounts = CapacityLimiters()
+    private var recurringKeys = RecurringKeys()
     /// The catalog version from which the accounts' terms were read.
     private var catalogVersion: UInt64 = 0
     private var nextRefresh = Instant.zero
@@ -107,11 +108,17 @@ struct CapacityController {
 
     @inline(__always)
     mutating func spendCapacity(_ charge: CapacityCharge, now: Instant) {
+        var partition = charge.partition
+        if self.scale?.isSample == true, let key = charge.key,
+            !self.recurringKeys.recordUse(of: key.token, now: now)
+        {
+            partition = nil
+        }
         self.accounts.spend(
             microunits: Int64(charge.halfUnits) * self.microunitsPerHalfUnit,
             of: charge.tableOrIndex,
             charge.use,
-            at: charge.partition.map { CapacityLimiter.KeyLocation($0, token: charge.key?.token) },
+            at: partition.map { CapacityLimiter.KeyLocation($0, token: charge.key?.token) },
             now: now
         )
     }

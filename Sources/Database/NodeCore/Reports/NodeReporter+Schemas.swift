@@ -35,13 +35,15 @@ extension NodeReporter {
         }
     }
 
-    /// Returns the partitions of a table that have a ready leader here.
+    /// Returns the partitions of all tables that have a ready leader here.
     ///
     /// A partition's number is its position in the table, from 1.
-    public func ledPartitions(ofTable name: String) -> [(id: PartitionID, number: Int)] {
-        guard let table = self.context.catalog.table(named: name) else { return [] }
-        return self.context.catalog.partitions(of: table.id).enumerated().compactMap {
-            self.context.groups[partition: $1.id]?.isReadyLeader == true ? ($1.id, $0 + 1) : nil
+    public func ledPartitions() -> [(table: String, id: PartitionID, number: Int)] {
+        self.context.catalog.tables.flatMap { table in
+            self.context.catalog.partitions(of: table.id).enumerated().compactMap {
+                self.context.groups[partition: $1.id]?.isReadyLeader == true
+                    ? (table.name, $1.id, $0 + 1) : nil
+            }
         }
     }
 }

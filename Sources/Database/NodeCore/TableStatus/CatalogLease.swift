@@ -88,11 +88,14 @@ extension NodeContext {
     /// Returns whether a node without a catalog lease must hold an operation.
     ///
     /// If every node has every partition, each partition's majority includes a node that learns of
-    /// a deletion and stops the leader. The operation can then go to that leader.
+    /// a deletion and stops the leader. The operation can then go to that leader. While a small
+    /// region grows, its new nodes do not have every partition yet.
     func needsCatalogLease(for operation: Operation, from origin: OperationOrigin) -> Bool {
         guard case .client = origin, !self.leadsCatalog(now: self.turn.now) else { return false }
-        return self.catalog.replicas.count > self.catalog.nodeList.desiredReplicaCount
-            && !operation.tableNames.isEmpty
+        let isEverywhere =
+            self.catalog.nodeList.isBalanced
+            && self.catalog.replicas.count <= self.catalog.nodeList.desiredReplicaCount
+        return !isEverywhere && !operation.tableNames.isEmpty
     }
 
     /// Rejects an operation on a table whose deletion this node has missed.

@@ -118,28 +118,51 @@ public struct AllOrdersRun: Sendable {
         }
         let planned = TrialPlanner(profile).ordered
         let trial = try self.selectTrial(among: planned)
-        let count = trial == nil ? planned.count : 1
-        self.progress.log("playing \(DisplayFormat.pluralize(count, "trial"))")
-        var loggedAt = run.loop.now
+        self.progress.log(trial.map { "playing \($0.name)" } ?? "playing the trials")
+        var (loggedAt, shown) = (run.loop.now, Set<String>())
         let deadline = run.loop.now + self.options.budget
         let check = await CheckThread().run(profile, only: trial, until: deadline, on: run.loop) {
-            (script, doneCount) async throws(CheckStopped) in
-            if run.loop.now > loggedAt + Self.progressInterval {
+            [builder] (script, results) async throws(CheckStopped) in
+            let new = results.findings.filter {
+                $0.class == .lasting && shown.insert($0.trial).inserted
+            }
+            for finding in new { self.progress.log("✗ \(finding.anomaly), in \(finding.trial)") }
+            if !new.isEmpty {
+                self.saveEarlyReport(builder, adding: results, of: profile, on: stage)
+            }
+            if run.loop.now > loggedAt + Self.progressInterval, !results.trials.isEmpty {
                 loggedAt = run.loop.now
-                let isPlaying = doneCount < count && run.loop.now < deadline
-                self.progress.log(
-                    isPlaying ? "\(doneCount) of \(count) done" : "confirming the findings"
-                )
+                let count = results.trials.count
+                self.progress.log("\(count) of \(count + results.omittedCount) done")
             }
             return try await stage.play(script)
         }
         builder.add(check, of: profile, on: stage)
         guard self.plan.isHeld, let trial, check.problem == nil else { return }
         do throws(CheckStopped) {
-            try await self.hold(trial, on: stage)
+            try await self.hold(trial, of: profile, on: stage)
         } catch {
             self.progress.log("✗ cannot hold the trial: \(error.reason)")
         }
+    }
+
+    /// Writes the findings so far, which `atoll test` shows while the search goes on.
+    @MainLoop private func saveEarlyReport(
+        _ builder: TrialReportBuilder,
+        adding results: OneCopyCheck.Results,
+        of profile: JourneyProfile,
+        on stage: TrialStage
+    ) {
+        var builder = builder
+        builder.stop(because: "the search had not ended")
+        builder.add(results, of: profile, on: stage)
+        let report = builder.build(events: stage.run.events, trial: self.options.trial)
+        let directory = stage.run.directory
+        // The final report has the same findings, and its failure is an error.
+        try? ReportFiles.write(
+            self.plan.redact(report, inFolder: directory.path).report,
+            to: directory
+        )
     }
 
     private func selectTrial(among planned: [Trial]) throws(ClusterError) -> Trial? {
@@ -157,13 +180,15 @@ public struct AllOrdersRun: Sendable {
     }
 
     /// Plays a trial's calls again, and waits for Ctrl-C before its last changes are delivered.
-    @MainLoop private func hold(_ trial: Trial, on stage: TrialStage) async throws(CheckStopped) {
+    @MainLoop private func hold(_ trial: Trial, of profile: JourneyProfile, on stage: TrialStage)
+        async throws(CheckStopped)
+    {
         let performance = ScriptPerformance(trial.script, on: stage)
         try await performance.playCalls()
         self.progress.log("\(trial.name): \(trial.title)")
         for call in performance.record.calls {
             let line =
-                "  \(RunReport.Trial.customerName(call.plan.customer)) in "
+                "  \(profile.name(ofCaller: call.plan.customer)) in "
                 + "\(stage.regions[call.plan.region]): \(call.request): "
                 + (call.status.map { "\($0) \(call.excerpt)" } ?? "no response")
             self.progress.log(TextEscaper.escapeForTerminal(line, max: 300))

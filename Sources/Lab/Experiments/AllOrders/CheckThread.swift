@@ -12,7 +12,8 @@ final class CheckThread: Sendable {
     private struct State {
         var script: Script?
         var response: Result<Play, CheckStopped>?
-        var trialCount = 0
+        /// The results after the latest trial.
+        var progress = OneCopyCheck.Results()
         var hasTimeLeft = true
         var results: OneCopyCheck.Results?
     }
@@ -23,28 +24,28 @@ final class CheckThread: Sendable {
 
     /// Plays one trial, or all that start before `deadline`.
     ///
-    /// `player` also gets the number of trials that have ended.
+    /// `player` also gets the results so far.
     @MainLoop func run(
         _ profile: JourneyProfile,
         only trial: Trial?,
         until deadline: Nanoseconds,
         on loop: EventLoop,
-        player: (Script, _ trialCount: Int) async throws(CheckStopped) -> Play
+        player: (Script, OneCopyCheck.Results) async throws(CheckStopped) -> Play
     ) async -> OneCopyCheck.Results {
         let now = Double(LocalTimeFormat.now) / 1e9
         Task.detached {
             let check = OneCopyCheck(profile, now: now, player: self.awaitPlay)
-            let results = check.run(only: trial) {
+            let results = check.run(only: trial) { progress in
                 self.state.withLock { state in
-                    state.trialCount += 1
+                    state.progress = progress
                     return state.hasTimeLeft
                 }
             }
             self.state.withLock { $0.results = results }
         }
         while true {
-            let (script, count, results) = self.state.withLock {
-                ($0.script.take(), $0.trialCount, $0.results)
+            let (script, progress, results) = self.state.withLock {
+                ($0.script.take(), $0.progress, $0.results)
             }
             if let results { return results }
             guard let script else {
@@ -52,7 +53,7 @@ final class CheckThread: Sendable {
                 continue
             }
             let response: Result<Play, CheckStopped>
-            do { response = .success(try await player(script, count)) } catch {
+            do { response = .success(try await player(script, progress)) } catch {
                 response = .failure(error)
             }
             let hasTimeLeft = loop.now < deadline

@@ -7,7 +7,6 @@ import Journeys
 import LabKit
 import Primitives
 import RunReports
-import ServiceRouting
 import Services
 
 /// Makes the calls of a script, with their failing writes and their rivals.
@@ -17,6 +16,8 @@ extension ScriptPerformance {
 
     /// A copy that takes longer to respond hangs, unless the step has a longer `timeout`.
     private static let hangTime: Nanoseconds = .seconds(10)
+    /// The wait for a call that has already hung during a cut, and will again.
+    private static let stalledTime: Nanoseconds = .milliseconds(300)
     /// How long a request is held for a rival, who may wait for a lock or a cold start.
     private static let rivalTime: Nanoseconds = .seconds(3)
     private static let serialRivalTime: Nanoseconds = .milliseconds(200)
@@ -34,19 +35,24 @@ extension ScriptPerformance {
         if let rival = plan.rival { return try await self.race(plan, against: rival) }
         var fault: String?
         if let position = plan.failingWrite {
-            fault = try await self.stage.cluster.failWrite(at: position)
+            fault = try await self.stage.cluster.failWrite(at: position, isSilent: plan.killsCopy)
             _ = try await self.stage.cluster.takeRequests()
         }
         let startTime = LocalTimeFormat.now
-        guard var call = await self.sendAndKeepSession(plan) else { return }
+        let sent =
+            plan.killsCopy
+            ? try await self.killCopy(during: plan, at: fault) : await self.sendAndKeepSession(plan)
+        guard var call = sent else { return }
         try await self.addRequests(to: &call, fault: fault)
         let isRetried =
-            call.isHit && call.status ?? 500 >= 500 && self.stage.steps[plan.step].hasRetries
+            fault != nil && call.isHit && call.status ?? 500 >= 500
+            && self.stage.steps[plan.step].hasRetries
         if isRetried { call.plan.isHidden = true }
         if let fault {
             try await self.stage.cluster.heal(fault)
             if !call.isHit { self.record.omission = "the call did not send that write" }
         }
+        if plan.killsCopy { try await self.stage.awaitCopies() }
         self.append(call, startedAt: startTime)
         guard isRetried, self.record.incident == nil else { return }
         try await self.perform(
@@ -54,9 +60,46 @@ extension ScriptPerformance {
         )
     }
 
+    /// Makes a call, and kills its copy once the fault has silenced one of its writes.
+    private func killCopy(during plan: PlannedCall, at fault: String?) async throws(CheckStopped)
+        -> Play.Call?
+    {
+        let target = self.session(of: plan.customer).target(ofStep: plan.step) ?? "/"
+        let running = self.start(plan)
+        var part = Play.Call(plan)
+        while !running.isDone, !part.isHit {
+            await self.loop.sleep(milliseconds: 2)
+            try await self.addRequests(to: &part, fault: fault)
+        }
+        // The copy may have forwarded the call to the region of the write.
+        let regions = [part.requests.last?.region, self.stage.regions[plan.region]].compactMap {
+            $0
+        }
+        let copies = Set(regions.compactMap { self.stage.copy(for: target, in: $0)?.name })
+        for copy in copies.sorted() where part.isHit { try await self.stage.cluster.restart(copy) }
+        await self.wait { running.isDone }
+        guard var call = running.call else { return nil }
+        (call.requests, call.outsideCallCount) = (part.requests, part.outsideCallCount)
+        call.isHit = part.isHit
+        // The silenced write is the last that the call sent.
+        if part.isHit, let last = call.requests.lastIndex(where: \.isWrite) {
+            call.requests[last].error = "the copy was killed"
+        }
+        return call
+    }
+
+    /// Returns a caller with the values that the first customer has saved so far, if it uses them.
+    private func session(of caller: Int) -> JourneyCustomer {
+        let customer = self.customers[Caller.customer]
+        guard caller != Caller.secondDevice else { return customer }
+        var own = self.customers[caller]
+        if caller >= Caller.firstOther { own.adoptValues(of: customer) }
+        return own
+    }
+
     private func canCall(_ plan: PlannedCall) -> Bool {
         !self.stoppedCustomers.contains(plan.customer)
-            && self.customers[plan.customer].target(ofStep: plan.step) != nil
+            && self.session(of: plan.customer).target(ofStep: plan.step) != nil
     }
 
     private func append(_ call: Play.Call, startedAt time: UInt64) {
@@ -68,7 +111,7 @@ extension ScriptPerformance {
     }
 
     private func sendAndKeepSession(_ plan: PlannedCall) async -> Play.Call? {
-        var customer = self.customers[plan.customer]
+        var customer = self.session(of: plan.customer)
         let call = await self.send(plan, as: &customer)
         if !plan.isHidden { self.customers[plan.customer] = customer }
         return call
@@ -77,16 +120,18 @@ extension ScriptPerformance {
     /// Sends a call straight to a copy; nil if the customer lacks a value for it.
     func send(_ plan: PlannedCall, as customer: inout JourneyCustomer) async -> Play.Call? {
         guard let target = customer.target(ofStep: plan.step),
-            let port = self.stage.run.application?.router?
-                .copyPort(for: target, in: self.stage.regions[plan.region])
+            let copy = self.stage.copy(for: target, in: self.stage.regions[plan.region])
         else { return nil }
-        let timeout = max(Self.hangTime, self.stage.steps[plan.step].timeout)
+        let (isCut, place) = (!self.cuts.isEmpty, [plan.step, plan.region])
+        let timeout =
+            isCut && self.stage.stalledInCut.contains(place)
+            ? Self.stalledTime : max(Self.hangTime, self.stage.steps[plan.step].timeout)
         // A consumer's requests would count as the call's, and meet the call's fault.
         self.stage.run.deployment?.messages.hold(atMost: Self.messageHoldTime)
         let start = LocalTimeFormat.now
         let response = await customer.call(
             step: plan.step,
-            port: port,
+            port: copy.port,
             timeout: timeout,
             on: self.loop
         )
@@ -97,9 +142,12 @@ extension ScriptPerformance {
         call.excerpt = response.excerpt
         if response.body.count > TrialStage.bodyBytesMax { self.stage.countTruncatedBody() }
         call.setBody(Array(response.body.prefix(TrialStage.bodyBytesMax)))
-        if response.isTimedOut {
-            let copy = self.stage.run.application?.outcomes.first { $0.port == port }
-            self.record.incident = .hang(copy: copy?.name ?? "the service")
+        // A service may rightly fail while it cannot reach another region.
+        call.isHit = isCut && response.status ?? 500 >= 500
+        if response.isTimedOut, isCut {
+            self.stage.stalledInCut.insert(place)
+        } else if response.isTimedOut {
+            self.record.incident = .hang(copy: copy.name)
         } else if response.status == nil {
             // The connection closes before Atoll learns of the exit.
             await self.loop.wait(atMost: .milliseconds(300)) {
@@ -139,6 +187,8 @@ extension ScriptPerformance {
                     )
                     ($0.table, $0.index, $0.key) = (logged.table, logged.index, logged.key)
                     $0.error = logged.error
+                    $0.update = logged.updates?.joined(separator: "; ")
+                    $0.hasCondition = logged.conditions.map { !$0.isEmpty }
                 }
             )
         }
@@ -161,7 +211,7 @@ extension ScriptPerformance {
         while !isMet(), self.loop.now < deadline { await self.loop.sleep(milliseconds: 1) }
     }
 
-    /// Holds one of a call's requests at the gateway while the rival makes the same call.
+    /// Holds one of a call's requests at the gateway while the rival makes its call.
     private func race(_ plan: PlannedCall, against rival: PlannedCall.Rival)
         async throws(CheckStopped)
     {
@@ -171,7 +221,7 @@ extension ScriptPerformance {
         do { try await barriers.start([.init { $0.request = position }]) } catch {
             throw CheckStopped(error.message)
         }
-        let other = PlannedCall(customer: rival.customer, step: plan.step, region: rival.region)
+        let other = PlannedCall(customer: rival.customer, step: rival.step, region: rival.region)
         var (startTimes, parts) = ([LocalTimeFormat.now], [Play.Call(plan), Play.Call(other)])
         let first = self.start(plan)
         await self.wait { first.isDone || barriers.hasReached(request: position) }

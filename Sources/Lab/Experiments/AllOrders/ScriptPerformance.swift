@@ -15,6 +15,7 @@ import Services
     let stage: TrialStage
     let script: Script
     var record = Play()
+    /// By the numbers of `Caller`.
     var customers: [JourneyCustomer]
     /// The customers who gave up, because a call that changes something failed.
     var stoppedCustomers: Set<Int> = []
@@ -27,23 +28,37 @@ import Services
     let copiesBefore: [ServiceCopyOutcome]
     private let start: Nanoseconds
     private var isHeld = false
+    /// The faults that cut the copies from each other.
+    private(set) var cuts: [String] = []
+    /// The wall time at which the calls had ended, and only time began to pass.
+    private var idleSince: UInt64?
     var loop: EventLoop { self.stage.run.loop }
 
     /// How long the final reads wait for caches to expire, unless a `recheck` says more.
     private static let expiryTime: Nanoseconds = .seconds(2)
+    /// The longest lifetime that a play waits out, so that the services' own clocks pass it too.
+    static let idleSecondsMax = 10
+    /// The time for the calls that a cut has held up to arrive and to end.
+    private static let timeAfterCut: Nanoseconds = .milliseconds(200)
     private static let longQuietMin: Nanoseconds = .milliseconds(100)
 
     init(_ script: Script, on stage: TrialStage) {
         (self.stage, self.script) = (stage, script)
         (self.copiesBefore, self.start) = (stage.copies, stage.run.loop.now)
-        let shared = stage.makeNumber()
-        self.customers = (0...1).map { _ in
-            JourneyCustomer(stage.journey, number: stage.makeNumber(), shared: shared)
-        }
-        for (index, customer) in self.customers.enumerated() {
-            for name in ["uuid", "n"] + (index == 0 ? ["shared"] : []) {
-                let owner = name == "shared" ? "" : " of " + RunReport.Trial.customerName(index)
-                self.record.tokens.append((customer.builtInValues[name, default: ""], name + owner))
+        let number = script.recheckedPlay ?? stage.makeNumber(for: script)
+        self.record.number = number
+        let callerCount = Caller.firstOther + stage.journey.otherProfiles.count
+        self.customers =
+            stage.customersByPlay[number]
+            ?? (0..<callerCount).map {
+                let own = number + ($0 == Caller.rival ? 2 : 1)
+                return JourneyCustomer(stage.journey, number: own, shared: number)
+            }
+        for index in [Caller.customer, Caller.rival] {
+            for name in ["uuid", "n"] + (index == Caller.customer ? ["shared"] : []) {
+                let owner = name == "shared" ? "" : " of " + Caller.customerNames[index]
+                let value = self.customers[index].builtInValues[name, default: ""]
+                self.record.tokens.append((value, name + owner))
             }
         }
     }
@@ -52,7 +67,15 @@ import Services
     private var isolatedRegion: Int? { self.stage.spansRegions ? nil : self.script.onlyRegion }
 
     func play() async throws(CheckStopped) -> Play {
+        if let seconds = self.script.idleSeconds {
+            // The deletes of earlier plays' items must not hide those of this one.
+            try await self.sweep(secondsAhead: seconds)
+            _ = try await self.stage.background.settle(.init(), quiet: self.longestQuietTime)
+        }
         try await self.playCalls()
+        self.stage.customersByPlay[self.record.number] = self.customers
+        try await self.healCuts()
+        if let seconds = self.script.idleSeconds { try await self.passTime(seconds) }
         if self.isolatedRegion == nil { try await self.converge() }
         if self.isolatedRegion != nil { try await self.settle(quiet: self.longestQuietTime) }
         if self.record.incident == nil { try await self.readFinals() }
@@ -61,6 +84,7 @@ import Services
         let deliveries = self.record.deliveries
         if self.isolatedRegion != nil { try await self.converge(isMeasured: false) }
         self.record.deliveries = deliveries
+        self.record.hasCrossedRegions = self.stage.hasCrossedRegions
         self.record.incident =
             self.stage.findCrash(since: self.copiesBefore) ?? self.record.incident
         if let incident = self.record.incident { try await self.stage.recover(from: incident) }
@@ -76,6 +100,7 @@ import Services
             case .holdReplication:
                 self.isHeld = self.script.onlyRegion == nil || self.isolatedRegion != nil
             case .holdIndexes: try await self.stage.cluster.holdIndexes()
+            case .cutCopies: self.cuts = try await self.stage.cluster.cutCopies()
             case .deliver(let region, let item):
                 let name = self.stage.regions[region]
                 let changes = try await self.stage.background.deliver(to: name, exceptItem: item)
@@ -93,7 +118,29 @@ import Services
         }
     }
 
+    private func healCuts() async throws(CheckStopped) {
+        guard !self.cuts.isEmpty else { return }
+        while let id = self.cuts.popLast() { try await self.stage.cluster.heal(id) }
+        try await self.settle(quiet: max(self.longestQuietTime, Self.timeAfterCut))
+    }
+
     // MARK: Waiting
+
+    /// Lets items expire in every region, while replication stays held.
+    private func passTime(_ seconds: Int) async throws(CheckStopped) {
+        self.idleSince = LocalTimeFormat.now
+        // The script adds a second to each lifetime.
+        let isWaitedOut = seconds <= Self.idleSecondsMax + 1
+        if isWaitedOut { await self.loop.sleep(milliseconds: UInt64(seconds) * 1_000) }
+        try await self.sweep(secondsAhead: isWaitedOut ? 0 : seconds)
+        try await self.settle(quiet: self.longestQuietTime)
+    }
+
+    private func sweep(secondsAhead: Int?) async throws(CheckStopped) {
+        do { try await self.stage.run.sweepTablesWithTTL(secondsAhead: secondsAhead) } catch {
+            throw CheckStopped("the TTL sweep did not finish: \(error.message)")
+        }
+    }
 
     private var longestQuietTime: Nanoseconds { self.stage.quietTimes.max() ?? 0 }
 
@@ -120,21 +167,29 @@ import Services
 
     private func recordDeliveries(_ changes: [PendingChange]) {
         for change in changes {
+            if self.record.items[change.itemName]?.timestamp ?? 0 < change.writtenAtNs {
+                self.record.items[change.itemName] = Play.Item(
+                    table: change.table,
+                    source: change.source,
+                    timestamp: change.writtenAtNs,
+                    value: change.item
+                )
+            }
             guard let source = self.stage.regions.firstIndex(of: change.source),
                 let destination = self.stage.regions.firstIndex(of: change.destination),
                 let call = self.findWriter(of: change)
             else { continue }
-            self.record.deliveries.append(
-                Play.Delivery(
-                    position: self.record.calls.count,
-                    call: call,
-                    source: source,
-                    destination: destination,
-                    item: change.itemName,
-                    timestamp: change.writtenAtNs,
-                    isDelete: change.item == .null
-                )
+            var delivery = Play.Delivery(
+                position: self.record.calls.count,
+                call: call,
+                source: source,
+                destination: destination,
+                item: change.itemName,
+                timestamp: change.writtenAtNs,
+                isDelete: change.item == .null
             )
+            delivery.isExpiry = change.writtenAtNs >= self.idleSince ?? .max
+            self.record.deliveries.append(delivery)
         }
     }
 
@@ -167,9 +222,7 @@ import Services
             try await self.settle(quiet: time, isMeasured: self.script.wait == .drift)
         }
         if self.script.wait == .drift {
-            do { try await self.stage.run.sweepTablesWithTTL() } catch {
-                throw CheckStopped("the TTL sweep did not finish: \(error.message)")
-            }
+            try await self.sweep(secondsAhead: nil)
             try await self.settle(quiet: self.longestQuietTime)
         }
         self.record.finals = try await self.readAllRegions()

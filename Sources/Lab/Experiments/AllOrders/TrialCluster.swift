@@ -169,10 +169,28 @@ import UserText
         while let id = self.indexPauses.popLast() { try await self.heal(id) }
     }
 
-    /// Makes one write fail with an error that no SDK retries, and returns the fault's ID.
-    func failWrite(at position: Int) async throws(CheckStopped) -> String {
+    /// Cuts the calls of every copy to other regions, and returns the faults' IDs.
+    func cutCopies() async throws(CheckStopped) -> [String] {
+        var ids: [String] = []
+        for region in self.regions.dropLast() {
+            let cut = FaultSpec.partition(
+                .init { ($0.a, $0.b, $0.servicesOnly) = (region, "rest", true) }
+            )
+            ids.append(try await self.inject(cut))
+        }
+        return ids
+    }
+
+    func restart(_ copy: String) async throws(CheckStopped) {
+        try await self.inject(.restart(.init { $0.target = copy }))
+    }
+
+    /// Makes one write fail, and returns the fault's ID.
+    ///
+    /// The write gets an error that no SDK retries, or with `isSilent` no response.
+    func failWrite(at position: Int, isSilent: Bool) async throws(CheckStopped) -> String {
         let options = FaultSpec.RequestFaultOptions {
-            ($0.effect, $0.error) = ("error", "AccessDeniedException")
+            ($0.effect, $0.error) = ("error", isSilent ? "timeout" : "AccessDeniedException")
             ($0.selector.operations, $0.selector.nth) = (["writes"], UInt64(position))
         }
         return try await self.inject(.request(options))

@@ -100,6 +100,13 @@ struct TrialReportBuilder {
                     + NameListFormatter.format(check.uncomparedFields, max: 4) + "."
             )
         }
+        let stalled = Set(stage.stalledInCut.map { stage.steps[$0[0]].name }).sorted()
+        if !stalled.isEmpty {
+            notes.append(
+                "While the copies were cut, \(NameListFormatter.format(stalled, max: 4)) got no "
+                    + "response, so Atoll did not see what the service does after its timeout."
+            )
+        }
         for server in stage.run.outside where stage.spansRegions && server.settings.once == nil {
             notes.append(
                 "A copy uses other regions, so a call to \(server.settings.name) that every region "
@@ -169,6 +176,7 @@ struct TrialReportBuilder {
                 + "\(failed == 1 ? "gives" : "give") a result that one copy never gives"
             report.cause = FailureCause(finding)
             if let problem = self.problem {
+                report.isIncomplete = true
                 report.warnings.append(ReportNotice(.measurement, "More may be wrong: \(problem)."))
             }
         } else if let problem = self.problem ?? (played == 0 ? trials.first?.reason : nil) {

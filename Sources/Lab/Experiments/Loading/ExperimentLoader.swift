@@ -36,6 +36,8 @@ public struct ExperimentLoader {
     var hasProgram: Bool { !self.program.isEmpty || self.hasProbe }
 
     /// Loads a file or a built-in experiment; nil selects the default experiment.
+    ///
+    /// The default experiment runs on the cluster of `atoll.yaml`, if there is such a file.
     public func loadPlan(named name: String?) throws(UsageError) -> ExperimentPlan {
         var scenario: FailureScenario?
         if let argument = self.scenario { scenario = try ScenarioCatalog.load(argument) }
@@ -44,9 +46,8 @@ public struct ExperimentLoader {
             throw UsageError(experiment: error)
         }
         try self.readFunctions(of: &plan)
-        plan.disclosure.noEchoValues = Self.findNoEchoValues(of: plan)
-        // The reader has checked the names if the file has parameters or a router.
-        if plan.parameters.isEmpty, plan.router == nil,
+        // The reader has checked the names if the file has parameters, a router or production.
+        if plan.parameters.isEmpty, plan.router == nil, plan.production.rate == nil,
             self.parameters.keys.contains(where: { scenario?.accepts($0) != true })
         {
             throw UsageError(
@@ -103,9 +104,13 @@ public struct ExperimentLoader {
                 )
             }
         } else {
-            plan =
-                self.hasProbe
-                ? try .defaultPlanWithProbe(sources: sources) : try .defaultPlan(sources: sources)
+            // A running cluster has its tables already.
+            let usesProject = self.clusterRegions == nil && Files.exists(ProjectFile.fileName)
+            let cluster =
+                usesProject
+                ? try self.readCluster(at: ProjectFile.fileName, for: scenario)
+                : try ExperimentPlan.defaultCluster(sources: sources)
+            plan = self.hasProbe ? cluster.withProbedOutage : cluster.withDefaultOutage
         }
         plan.topology = plan.topology.withTimeScale(self.timeScale)
         if !self.program.isEmpty { plan.traffic = .command(self.program) }
@@ -114,6 +119,23 @@ public struct ExperimentLoader {
         plan.tables += self.tables.map { Files.absolutePath($0) }
         plan.isImmediate = self.isImmediate
         plan.keepsCredentials = self.keepsCredentials
+        return plan
+    }
+
+    /// Reads the cluster, the tables and the setup of a file; ``readFunctions(of:)`` completes it.
+    func readCluster(at path: String, for scenario: FailureScenario? = nil) throws(TopologyError)
+        -> ExperimentPlan
+    {
+        var plan = try ExperimentReader.parsePlan(
+            try ExperimentFiles.readFile(at: path),
+            path: path,
+            time: nil,
+            parameters: self.parameters,
+            scenario: scenario,
+            isForCluster: true,
+            sources: FilePlanSources(templateParameters: self.templateParameters)
+        )
+        plan.projectPath = path
         return plan
     }
 
@@ -126,7 +148,7 @@ public struct ExperimentLoader {
     }
 
     /// Reads the services' templates, which also define the tables if the experiment lists none.
-    private func readFunctions(of plan: inout ExperimentPlan) throws(UsageError) {
+    func readFunctions(of plan: inout ExperimentPlan) throws(UsageError) {
         for service in plan.services {
             var functions = try FunctionService(
                 service,
@@ -137,7 +159,12 @@ public struct ExperimentLoader {
             functions?.ignoredSettings = plan.ignoredSettings
             if let functions { plan.functionServices.append(functions) }
         }
-        defer { plan.nameDeployedTables() }
+        defer {
+            plan.nameDeployedTables()
+            plan.disclosure.noEchoValues = Self.findNoEchoValues(of: plan)
+            // The services of a project only supply its tables.
+            if plan.projectPath != nil { (plan.services, plan.functionServices) = ([], []) }
+        }
         guard plan.tables.count == self.tables.count, plan.tableSketches.isEmpty else { return }
         for file in plan.functionServices.compactMap(\.tableFile) where !plan.tables.contains(file)
         {

@@ -51,7 +51,7 @@ struct ExpectationParser {
                 message: "dropped needs a router, or a template's functions"
             )
         }
-        if subject.metric == .converged,
+        if [.converged, .recovered].contains(subject.metric),
             comparison.limit.dropFirst().suffix(2) == ["after", "heal"]
         {
             comparison.limit.removeLast(2)
@@ -267,6 +267,7 @@ struct ExpectationParser {
         case .time: "a duration such as 20s"
         case .longTime: "a duration such as 20h"
         case .count: "a number"
+        case .ratio: "a number such as 1.5"
         case .share: "a percentage such as 99.9%"
         }
     }

@@ -4,21 +4,26 @@ import Primitives
 import Topology
 
 extension ExperimentPlan {
-
-    /// The experiment without a file: the region that the program uses most goes silent.
-    static func defaultPlan(sources: any PlanSources) throws(TopologyError) -> ExperimentPlan {
+    /// Returns a plan that has only the default cluster.
+    static func defaultCluster(sources: any PlanSources) throws(TopologyError) -> ExperimentPlan {
         let source = try sources.defaultTopology()
-        var plan = ExperimentPlan(
-            name: "silent-region",
-            title: "The busiest region goes silent for 30 s",
+        return ExperimentPlan(
+            name: "",
+            title: "",
             directory: sources.currentDirectory,
             topology: source.topology,
             topologyText: source.bytes
         )
+    }
+
+    /// The default experiment on this cluster: the region that the program uses most goes silent.
+    var withDefaultOutage: ExperimentPlan {
+        var plan = self
+        (plan.name, plan.title) = ("silent-region", "The busiest region goes silent for 30 s")
         // Late enough to show the busiest region, and early enough for a small test suite.
-        plan.steps = [self.makeBusiestRegionOutageStep(seconds: 30)]
+        plan.steps = [Self.makeBusiestRegionOutageStep(seconds: 30)]
         plan.steps[0].request = 5
-        plan.expectations = self.defaultProgramExpectations
+        plan.expectations = Self.defaultProgramExpectations
         // A test suite reports its result only when it exits.
         plan.waitsForProgram = true
         // A program that neither times out nor fails over would otherwise hang for all 30 s.
@@ -27,15 +32,12 @@ extension ExperimentPlan {
     }
 
     /// The default experiment for a service with a probe, which runs until it is stopped.
-    static func defaultPlanWithProbe(sources: any PlanSources) throws(TopologyError)
-        -> ExperimentPlan
-    {
-        var plan = try self.defaultPlan(sources: sources)
+    var withProbedOutage: ExperimentPlan {
+        var plan = self
         (plan.name, plan.title) = ("probed-outage", "The busiest region goes silent for 15 s")
-        plan.steps = [self.makeBusiestRegionOutageStep(seconds: 15)]
+        plan.steps = [Self.makeBusiestRegionOutageStep(seconds: 15)]
         plan.steps[0].at = .seconds(3)
-        plan.expectations = self.defaultServiceExpectations
-        (plan.waitsForProgram, plan.healsAtLimit) = (false, false)
+        plan.expectations = Self.defaultServiceExpectations
         return plan
     }
 

@@ -20,6 +20,7 @@ extension ExperimentPlan {
             parameters: self.templateParameters
         )
         for index in self.functionServices.indices { self.functionServices[index].tables = tables }
+        if !self.functionServices.isEmpty { self.deployedTables = tables }
     }
 
     /// Reads the experiment's tables for a cluster with these regions; nil if it defines none.
@@ -31,7 +32,7 @@ extension ExperimentPlan {
         )
         (settings.parameters, settings.isForExperiment) = (self.templateParameters, true)
         settings.sketches = self.tableSketches
-        settings.deployedTables = self.functionServices.first?.tables ?? DeployedTables()
+        settings.deployedTables = self.deployedTables
         var file = try TableDefinitionFile.read(self.tablePaths, settings)
         // A short definition declares no regions, so its replicas need no note.
         for (index, table) in file.tables.enumerated()

@@ -2,6 +2,7 @@ public import ControlAPI
 public import ExperimentMetrics
 import Functions
 import Journeys
+import Overload
 public import Primitives
 import RunReports
 import ServiceRouting
@@ -35,6 +36,8 @@ public struct ExperimentPlan: Sendable {
             case route(region: String, isOn: Bool)
             /// Lets pending changes through a pause.
             case deliver(DeliverChangesRequest)
+            /// Multiplies the rate of the customers for the step's duration.
+            case surge(factor: Double)
         }
 
         /// The time after the first request, or after ``request``; with a ``pause``, the earliest.
@@ -83,7 +86,7 @@ public struct ExperimentPlan: Sendable {
             switch self.action {
             case .fault: "fault"
             case .run, .template: "run"
-            case .table, .failOver, .route, .deliver: "do"
+            case .table, .failOver, .route, .deliver, .surge: "do"
             }
         }
     }
@@ -133,16 +136,23 @@ public struct ExperimentPlan: Sendable {
     var ignoredSettings: [String] = []
     /// The services that consist of Lambda functions, with the contents of their templates.
     var functionServices: [FunctionService] = []
+    /// The names of the tables in those templates.
+    var deployedTables = DeployedTables()
+    /// The project's file, if the default experiment takes its cluster from one.
+    public internal(set) var projectPath: String?
     /// Whether the run continues after its steps until Ctrl-C.
     public var isHeld = false
     /// Whether the run's cluster keeps its data after the run.
     public var keepsCluster = false
-    var clock = RunReport.Clock.real
+    var clock: RunReport.Clock?
+    /// The names of `--set`, of `nodes` and `rate`, whose values the file leaves to Atoll.
+    var openSettings: Set<String> = []
     /// Why the run keeps real time, although it was asked to skip the waiting.
     var voidClockReason: String?
     public var traffic: WorkloadSource?
     var probe: ProbeSettings?
     var journey: JourneySettings?
+    var production = ProductionSettings()
     /// The settings that the file or the command line put in place of the topology's.
     var choices = TopologyChoices()
     /// Whether the run waits for its program to exit.
@@ -162,7 +172,11 @@ public struct ExperimentPlan: Sendable {
     /// Whether the expectations are those that the file gives for its scenario.
     var hasScenarioExpectations = false
     /// The names under the file's `scenarios` that are not standard.
-    public internal(set) var customScenarioNames: [String] = []
+    var scenariosWithExpectations: [String] = []
+    /// Those of them that are not standard.
+    public var customScenarioNames: [String] {
+        self.scenariosWithExpectations.filter { !ScenarioCatalog.standardNames.contains($0) }
+    }
 
     var expectationsOfAllModes: [Expectation] {
         self.expectations + self.expectationsByKind.values.joined()
@@ -234,6 +248,12 @@ public struct GeneratedLoadPlan: Equatable, Sendable {
     var writers: [String]?
     /// The regions whose streams call a function with what is written.
     var triggers: [String] = []
+    /// Nil for the default: the SDKs' rules in an experiment about load, and otherwise none.
+    var retries: CustomerPolicy.Retries?
+    var retryBudget: Double?
+    var capacity: CapacitySettings?
+    /// The factor by which the default number of items grows, because each stands for many.
+    var itemMultiplier = 1
     var table = LoadGenerator.table
     /// Additional tables with the same schema and no traffic.
     var idleTables: [String] = []
@@ -246,9 +266,11 @@ public struct GeneratedLoadPlan: Equatable, Sendable {
     /// Returns the number of items that a region's clients use, each about once per second by
     /// default.
     func itemCount(of region: String) -> Int {
-        if self.items == .shared { return self.keys ?? self.total }
-        return self.rates.first { $0.region == region }?.perSecond ?? 0
+        if self.items == .shared { return self.totalItemCount }
+        return (self.rates.first { $0.region == region }?.perSecond ?? 0) * self.itemMultiplier
     }
+
+    var totalItemCount: Int { self.keys ?? self.total * self.itemMultiplier }
 
     public static func == (lhs: GeneratedLoadPlan, rhs: GeneratedLoadPlan) -> Bool {
         lhs.rates.elementsEqual(rhs.rates, by: ==) && lhs.reads == rhs.reads
@@ -256,7 +278,9 @@ public struct GeneratedLoadPlan: Equatable, Sendable {
             && lhs.readsStrongly == rhs.readsStrongly && lhs.reconnects == rhs.reconnects
             && lhs.keys == rhs.keys && lhs.writers == rhs.writers
             && lhs.table == rhs.table && lhs.idleTables == rhs.idleTables
-            && lhs.definitions == rhs.definitions
+            && lhs.definitions == rhs.definitions && lhs.retries == rhs.retries
+            && lhs.retryBudget == rhs.retryBudget && lhs.capacity == rhs.capacity
+            && lhs.itemMultiplier == rhs.itemMultiplier
     }
 }
 

@@ -13,7 +13,7 @@ extension ExperimentReader {
     /// The keys whose values Atoll parses by its own grammar, and passes to no program.
     private static let settingKeys = [
         "add-replicas", "alarms", "capacity", "clock", "consistency", "dax", "global-endpoint",
-        "load", "regions", "replication", "router", "steps", "time", "witness",
+        "load", "production", "regions", "replication", "router", "steps", "time", "witness",
     ]
     private static let expandedBytesMax = 1 << 20
 
@@ -85,22 +85,6 @@ extension ExperimentReader {
             return values
         }
         return resolved
-    }
-
-    /// Moves `--set ttl` into the file's router, unless the file declares such a parameter.
-    static func applyingTTL(from overrides: inout [String: String], to root: YAMLNode) -> YAMLNode {
-        guard root["parameters"]?["ttl"] == nil, case .mapping(var entries) = root.content,
-            let index = entries.firstIndex(where: { $0.key == "router" }),
-            let ttl = overrides.removeValue(forKey: "ttl")
-        else { return root }
-        let router = entries[index].value
-        var settings = [YAMLEntry(key: "service", line: router.line, value: router)]
-        if case .mapping(let own) = router.content { settings = own.filter { $0.key != "ttl" } }
-        let value = YAMLNode(line: router.line, content: .scalar(ttl))
-        entries[index].value.content = .mapping(
-            settings + [YAMLEntry(key: "ttl", line: router.line, value: value)]
-        )
-        return YAMLNode(line: root.line, content: .mapping(entries))
     }
 
     /// Returns the parameters that are a whole setting of Atoll, or a part of an expectation.

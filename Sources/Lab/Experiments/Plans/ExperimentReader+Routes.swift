@@ -1,33 +1,9 @@
 import Primitives
 import Topology
-import UserText
 import YAML
 
-/// Reads an experiment's global endpoint settings and steps.
+/// Reads an experiment's global endpoint steps.
 extension ExperimentReader {
-    /// The key `global-endpoint` as a line of a topology.
-    mutating func globalEndpointYAML(_ node: YAMLNode?, regions: [String]) -> [UInt8] {
-        let count = self.errors.count
-        guard let node, self.readRoutingSettings(node, overriding: nil, regions: regions) != nil,
-            self.errors.count == count
-        else { return [] }
-        return Array("global-endpoint: \(Self.serializeInlineYAML(node))\n".utf8)
-    }
-
-    /// Serializes a validated node on one line.
-    private static func serializeInlineYAML(_ node: YAMLNode) -> String {
-        switch node.content {
-        case .scalar(let text): TextEscaper.quoteForYAML(text)
-        case .sequence(let items):
-            "[" + items.map(self.serializeInlineYAML).joined(separator: ", ") + "]"
-        case .mapping(let entries):
-            "{"
-                + entries.map {
-                    TextEscaper.quoteForYAML($0.key) + ": " + self.serializeInlineYAML($0.value)
-                }.joined(separator: ", ") + "}"
-        }
-    }
-
     mutating func parseRouteStep(
         _ text: String,
         at: Nanoseconds,

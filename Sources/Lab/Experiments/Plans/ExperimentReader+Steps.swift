@@ -201,6 +201,8 @@ extension ExperimentReader {
                 line: node.line,
                 "an FIS template cannot begin at a request; write at: 10s"
             )
+        } else if request != nil, case .surge = step?.action {
+            self.reportError(line: node.line, "a surge cannot begin at a request; write at: 10s")
         } else if request != nil, step?.fault?.kind == .restart {
             self.reportError(
                 line: node.line,
@@ -261,6 +263,7 @@ extension ExperimentReader {
         if work.hasPrefix("fail") {
             return self.parseFailoverStep(work, at: at, line: line, in: topology)
         }
+        if work.hasPrefix("surge") { return self.parseSurgeStep(work, at: at, line: line) }
         if work.hasPrefix("route") {
             return self.parseRouteStep(work, at: at, line: line, in: topology)
         }

@@ -1,23 +1,28 @@
 import CommandKit
 import ExperimentMetrics
+import Overload
 import Primitives
 import RunReports
+import ServiceRouting
 import Services
 import TableTemplates
 public import Topology
-import UserText
 import YAML
 
 /// Converts a YAML tree to an ``ExperimentPlan``, collecting all errors.
 public struct ExperimentReader: YAMLConfigReader {
-    static let keys = [
-        "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
-        "load", "steps", "expect",
-        "alarms", "dax", "time", "global-endpoint", "replication", "probe", "skip-unreadable",
-        "add-replicas", "parameters", "services", "router", "after-start", "verify", "customers",
-        "operator", "outside", "clock", "capacity",
-        "template-parameters", "ignore", "scenarios",
-    ]
+    /// The keys that describe the cluster and its data, which `atoll up` and pytest also read.
+    static let clusterKeys =
+        [
+            "topology", "tables", "setup", "consistency", "witness", "parameters",
+            "template-parameters", "add-replicas", "skip-unreadable", "ignore",
+        ] + Self.topologyKeys
+    static let keys =
+        [
+            "title", "program", "load", "steps", "expect", "alarms", "probe", "services", "router",
+            "after-start", "verify", "customers", "operator", "outside", "clock", "scenarios",
+            "production",
+        ] + Self.clusterKeys
 
     public let path: String
     public var errors: [TopologyDiagnostic] = []
@@ -31,6 +36,8 @@ public struct ExperimentReader: YAMLConfigReader {
     var scenario: FailureScenario?
     /// Whether the journey's calls go straight to the copies, so that no router is needed.
     var isForTrials = false
+    /// Whether only the cluster, its tables and its setup are read.
+    var isForCluster = false
 
     /// Parses an experiment; `time` overrides the file's time scale.
     ///
@@ -45,15 +52,18 @@ public struct ExperimentReader: YAMLConfigReader {
         hasClients: Bool = false,
         scenario: FailureScenario? = nil,
         isForTrials: Bool = false,
+        isForCluster: Bool = false,
         sources: any PlanSources
     )
         throws(TopologyError) -> ExperimentPlan
     {
         var reader = ExperimentReader(path: path, sources: sources)
         (reader.scenario, reader.isForTrials) = (scenario, isForTrials)
+        reader.isForCluster = isForCluster
         var overrides = overrides
-        let root = Self.applyingTTL(from: &overrides, to: try Self.parseYAML(bytes, path: path))
-        guard hasClients || !root.isNull && root.content != .mapping([]) else {
+        var root = try Self.parseYAML(bytes, path: path)
+        let settings = Self.applySettings(from: &overrides, to: &root)
+        guard hasClients || isForCluster || !root.isNull && root.content != .mapping([]) else {
             reader.reportError(
                 line: nil,
                 "the experiment is empty; add steps, and a program, a load or services"
@@ -65,7 +75,11 @@ public struct ExperimentReader: YAMLConfigReader {
         let expanded = reader.expandParameters(parameters, in: root)
         var plan = try reader.readPlan(expanded, timeScale: time)
         plan?.parameters = parameters
-        plan?.disclosure.settingNames = Self.findSettingParameters(in: root)
+        plan?.disclosure.settingNames = Self.findSettingParameters(in: root).union(settings)
+        if Self.leavesNodesOpen(root) { plan?.openSettings.insert("nodes") }
+        if root["customers"]?["rate"] == nil, root["parameters"]?["rate"] == nil {
+            plan?.openSettings.insert("rate")
+        }
         for entry in root["parameters"]?.entries ?? [] {
             plan?.disclosure.defaults[entry.key] = entry.value.text
         }
@@ -151,19 +165,34 @@ public struct ExperimentReader: YAMLConfigReader {
         plan.replicaPolicy =
             self.readEnum(fields["add-replicas"], of: "add-replicas", as: ReplicaPolicy.self)
             ?? .auto
-        plan.clock = self.readEnum(fields["clock"], of: "clock", as: RunReport.Clock.self) ?? .real
         plan.setup = self.readString(fields["setup"], of: "setup", allowed: "a command")
+        let delay = self.readReplicationDelay(fields["replication"])
+        plan.choose(.init(replication: delay, capacity: self.readCapacity(fields["capacity"])))
+        guard !self.isForCluster else {
+            self.readTableSources(fields, into: &plan)
+            return plan
+        }
+        plan.clock = self.readEnum(fields["clock"], of: "clock", as: RunReport.Clock.self)
         self.readApplication(fields, into: &plan)
         plan.traffic = self.readTraffic(fields, topology: topology)
         plan.probe = self.readProbe(fields["probe"])
-        let delay = self.readReplicationDelay(fields["replication"])
-        plan.choose(.init(replication: delay, capacity: self.readCapacity(fields["capacity"])))
+        plan.production = self.readProduction(fields["production"])
         self.readConsistency(fields, into: &plan)
         if self.scenario == nil { self.readAndCheckSteps(fields, into: &plan) }
         plan.alarms = self.readAlarms(fields["alarms"], regions: topology.regions.map(\.name))
         self.readExpectations(fields["expect"], into: &plan)
         self.readScenarioExpectations(fields["scenarios"], into: &plan)
         return plan
+    }
+
+    /// Reads the services if their templates can define tables, and the consistency of the tables.
+    private mutating func readTableSources(_ fields: YAMLFields, into plan: inout ExperimentPlan) {
+        let services = fields["services"]
+        if services?.entries.contains(where: { $0.value["template"] != nil }) == true {
+            plan.services = self.readServices(services, regions: plan.topology.regions.map(\.name))
+        }
+        guard plan.definesTables || !plan.services.isEmpty else { return }
+        self.readConsistency(fields, into: &plan)
     }
 
     mutating func readAndCheckSteps(_ fields: YAMLFields, into plan: inout ExperimentPlan) {
@@ -229,71 +258,6 @@ public struct ExperimentReader: YAMLConfigReader {
         }
     }
 
-    // MARK: The cluster
-
-    /// Returns a topology of AWS regions with three nodes each and measured latencies.
-    static func makeTopologyYAML(regions: [String]) -> [UInt8] {
-        let list = regions.map { "\n  - " + TextEscaper.quoteForYAML($0) }.joined()
-        return Array("regions:\(list)\nnetwork: {latency: aws}\n".utf8)
-    }
-
-    private mutating func readTopology(
-        _ fields: YAMLFields
-    ) throws(TopologyError) -> (Topology, [UInt8])? {
-        if let regions = fields["regions"] {
-            if let other = fields["topology"] {
-                self.reportError(line: other.line, "use regions or topology, not both")
-            }
-            let errorCount = self.errors.count
-            let allowed = "a list of region names; use topology for their settings"
-            let names = self.readStringList(regions, of: "regions", allowed: allowed)
-            if names.isEmpty, self.errors.count > errorCount { return nil }
-            // Let the topology reader validate the regions.
-            let text =
-                Self.makeTopologyYAML(regions: names.map(\.text))
-                + self.daxSettingsYAML(fields["dax"])
-                + self.globalEndpointYAML(fields["global-endpoint"], regions: names.map(\.text))
-            do throws(TopologyError) {
-                return (try Topology(yaml: text, path: self.path, defaultName: "experiment"), text)
-            } catch {
-                for diagnostic in error.diagnostics {
-                    self.reportError(line: regions.line, diagnostic.message)
-                }
-                return nil
-            }
-        }
-        if let dax = fields["dax"] {
-            self.reportError(
-                line: dax.line,
-                "dax requires regions; with topology, define caches in the topology file"
-            )
-        }
-        if let node = fields["global-endpoint"] {
-            self.reportError(
-                line: node.line,
-                "global-endpoint requires regions; with topology, define it in the topology file"
-            )
-        }
-        let allowed = "a topology's name or file"
-        let word = self.readString(fields["topology"], of: "topology", allowed: allowed)
-        let source =
-            if let word { try self.sources.topology(named: word, near: self.path) } else {
-                try self.sources.defaultTopology()
-            }
-        return (source.topology, source.bytes)
-    }
-
-    /// The key `dax` as a line of a topology.
-    private mutating func daxSettingsYAML(_ node: YAMLNode?) -> [UInt8] {
-        let count = self.errors.count
-        guard let dax = self.readDaxSettings(node, overriding: nil), self.errors.count == count
-        else { return [] }
-        let line =
-            "dax: {nodes: \(dax.nodeCount), item-ttl: \(dax.itemLifetime)ns, "
-            + "query-ttl: \(dax.pageLifetime)ns, memory: \(dax.bytesMax)B}\n"
-        return Array(line.utf8)
-    }
-
     // MARK: Traffic
 
     private mutating func readTraffic(
@@ -309,7 +273,8 @@ public struct ExperimentReader: YAMLConfigReader {
     }
 
     private static let loadKeys = [
-        "reads", "reading", "items", "keys", "writers", "triggers", "reconnects",
+        "reads", "reading", "items", "keys", "writers", "triggers", "reconnects", "retries",
+        "retry-budget", "capacity", "shed",
     ]
 
     private mutating func readLoadPlan(_ node: YAMLNode, topology: Topology) -> GeneratedLoadPlan? {
@@ -345,6 +310,9 @@ public struct ExperimentReader: YAMLConfigReader {
             ?? .own
         load.triggers = self.readRegionList(fields["triggers"], of: "triggers", among: regions)
         self.readSharedItemSettings(fields, into: &load, among: regions)
+        load.retries = self.readLoadRetries(fields["retries"])
+        load.retryBudget = self.readRetryBudget(fields["retry-budget"])
+        load.capacity = self.readCapacity(fields, regions: regions)
         if load.rates.isEmpty {
             self.reportError(line: node.line, "load names no region; write {\(regions[0]): 200/s}")
         }

@@ -44,7 +44,7 @@ struct UnresolvedExpectation {
 
     var limitText: String { self.limit.joined(separator: " ") }
 
-    /// The limit in nanoseconds, as a count or in parts per million; nil if it has another unit.
+    /// The limit in the meters' form of a unit; nil if it has another unit.
     ///
     /// Zero needs no unit.
     func parseLimit(in unit: ExperimentMetric.Unit) -> UInt64? {
@@ -52,6 +52,7 @@ struct UnresolvedExpectation {
         return switch unit {
         case .time, .longTime: try? UnitValueParser.parseDuration(self.limitText)
         case .count: UInt64(self.limitText)
+        case .ratio: Double(self.limitText).flatMap { UInt64(exactly: ($0 * 1e3).rounded()) }
         case .share: (try? UnitValueParser.parsePartsPerMillion(self.limitText)).map { UInt64($0) }
         }
     }

@@ -72,6 +72,13 @@ struct ProbeSettings: Sendable {
         return .url(try ProbeURL(text))
     }
 
+    /// The highest rate, at which the calls in flight stay within their limit.
+    var highestRate: Int {
+        let limit =
+            if case .command = self.target { Self.processesMax } else { Self.connectionsMax }
+        return min(Self.rateMax, Int(.seconds(limit) / max(1, self.timeout)))
+    }
+
     /// The calls per second; a command costs a process each.
     var callsPerSecond: Int {
         if case .command = self.target { self.rate ?? 5 } else { self.rate ?? 20 }

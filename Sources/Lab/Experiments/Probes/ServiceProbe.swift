@@ -2,6 +2,7 @@ import CommandKit
 import EventLoop
 import ExperimentMetrics
 import OperatingSystem
+import Overload
 import Primitives
 import ServiceRouting
 import Topology
@@ -34,6 +35,7 @@ import Topology
     private let environment: [String]
     private let directory: String
     private let loop: EventLoop
+    var schedule: ArrivalSchedule
     private var timer: LoopTimer?
     private var nextStart: Nanoseconds = 0
     private var number = 0
@@ -45,7 +47,7 @@ import Topology
 
     init(_ plan: ProbeSettings, environment: [String], directory: String, on loop: EventLoop) {
         (self.plan, self.environment, self.directory) = (plan, environment, directory)
-        self.loop = loop
+        (self.loop, self.schedule) = (loop, ArrivalSchedule(rate: plan.callsPerSecond))
     }
 
     /// The calls that started before the oldest one in flight.
@@ -58,14 +60,16 @@ import Topology
         }
     }
 
-    func start() {
+    /// Starts the schedule, which surges may multiply by up to `peakFactor`.
+    func start(peakFactor: Double) {
         let interval = .seconds(1) / Nanoseconds(self.plan.callsPerSecond)
+        let tick = Nanoseconds(Double(interval) / peakFactor) / 2
         self.nextStart = self.loop.now
-        self.timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: interval / 2) {
+        self.timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: tick) {
             // Calls that a stall of this process has missed are not sent in one burst.
             self.nextStart = max(self.nextStart, self.loop.now - min(self.loop.now, 5 * interval))
             while self.nextStart <= self.loop.now {
-                self.nextStart += interval
+                self.nextStart = self.schedule.arrival(after: self.nextStart)
                 self.startRecordedCall()
             }
         }

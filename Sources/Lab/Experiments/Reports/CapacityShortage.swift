@@ -23,6 +23,9 @@ struct CapacityShortage: Sendable, Equatable {
     static func find(from earlier: Usage, to later: Usage) -> [CapacityShortage] {
         // Limits are per second, so a shorter period would overstate the demand.
         let seconds = max(1, Double(later.nowNs - min(later.nowNs, earlier.nowNs)) / 1e9)
+        // The user of a sample thinks in production's units.
+        let scale = CapacityScaleFactor(later.capacity).flatMap { $0.isSample ? $0 : nil } ?? .real
+        let weight = 1e6 / Double(scale.millionths)
         return later.tables.flatMap { table in
             let start = earlier.tables.first {
                 ($0.table, $0.region) == (table.table, table.region) && $0.index == table.index
@@ -40,12 +43,16 @@ struct CapacityShortage: Sendable, Equatable {
                     region: table.region,
                     isRead: isRead,
                     throttledRequests: throttled,
-                    demand: (max(0, now.units - before.units) + throttledUnits) / seconds,
-                    limit: now.limitPerSecond,
-                    partitionLimit: now.partitionLimitPerSecond
+                    demand: (max(0, now.units - before.units) + throttledUnits) * weight / seconds,
+                    limit: now.limitPerSecond.map { Self.unscale($0, by: weight) },
+                    partitionLimit: Self.unscale(now.partitionLimitPerSecond, by: weight)
                 )
             }
         }.sorted { $0.throttledRequests > $1.throttledRequests }
+    }
+
+    private static func unscale(_ limit: Double, by weight: Double) -> Double {
+        weight == 1 ? limit : (limit * weight).rounded()
     }
 
     /// Explains that the shortage preceded every fault, and what removes it.

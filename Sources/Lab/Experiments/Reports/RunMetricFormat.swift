@@ -9,6 +9,7 @@ enum RunMetricFormat {
         case .time: value == 0 ? "0 s" : DisplayFormat.duration(value)
         case .longTime: DisplayFormat.longDuration(value)
         case .count: "\(value)"
+        case .ratio: MetricUnit.ratio.format(MetricUnit.ratio.number(value))
         // Rounding down keeps less than 100 % from showing as 100 %.
         case .share:
             DisplayFormat.percent(

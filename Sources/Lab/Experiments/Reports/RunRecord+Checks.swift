@@ -47,7 +47,8 @@ extension RunRecord {
             checks.append(check)
         }
         if let audit = self.events.verify { checks.append(Self.evaluate(audit)) }
-        return checks + self.evaluateImpliedLimits()
+        checks += self.evaluateImpliedLimits()
+        return checks + [self.judgeReturnToNormal(among: checks)].compactMap { $0 }
     }
 
     private func makeFailure(_ kind: CheckKind, measured: String, at time: Nanoseconds?)
@@ -102,7 +103,13 @@ extension RunRecord {
             measured: check.measured,
             limit: check.limit
         )
-        if case .never(_, let why) = reading { check.failure? += ": \(why)" }
+        guard case .never(_, let why) = reading else { return check }
+        check.failure? += ": \(why)"
+        // The trend of a queue can prove this long before the limit.
+        if subject.metric == .recovered {
+            (check.measured, check.breachedAt) = ("never", nil)
+            check.failure = "the service did not recover: \(why)"
+        }
         return check
     }
 

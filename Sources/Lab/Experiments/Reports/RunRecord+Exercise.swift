@@ -70,7 +70,7 @@ extension RunRecord {
         case .request:
             return "to exercise it, call a route that sends the requests that it selects"
         case .regionDown, .kill, .restart, .freeze, .disk, .endpoint, .emptyDNS, .evacuation,
-            .control, .other:
+            .surge, .control, .other:
             let regions = NameListFormatter.format(fault.regions, max: 3)
             return fault.regions.contains(where: (report.servingRegions ?? []).contains)
                 ? "to exercise it, send calls that need what it stops, for as long as it lasts"

@@ -1,5 +1,6 @@
 import ExperimentMetrics
 import Journeys
+import Overload
 import RunReports
 import UserText
 
@@ -71,6 +72,27 @@ extension RunRecord {
         check.failure = "the service did not recover: \(why)"
         check.breachedAt = nil
         check.adviseAccepting(with: Self.acceptingLine(for: limit.subject, reading: reading))
+        return check
+    }
+
+    /// Fails a run whose goodput never recovers, unless another check has reported that.
+    ///
+    /// No limit on downtime accepts it, because some customers may be served all the time.
+    func judgeReturnToNormal(among checks: [RunReport.Check]) -> RunReport.Check? {
+        guard self.measures.observation.load?.schedule != nil,
+            !self.plan.expectations.contains(where: { $0.subject.metric == .recovered }),
+            !checks.contains(where: { $0.result == .failed && $0.bounds?.isNever == true })
+        else { return nil }
+        let limit = Expectation("the service recovers", MetricSelector(.recovered), .equal, 0)
+        let reading = self.measures.measureMetric(limit.subject)
+        switch reading {
+        case .never: break
+        case .atLeast where self.plan.modelsLoad: break
+        case .atLeast, .known, .between, .unknown: return nil
+        }
+        var check = self.evaluate(limit)
+        check.kind = .harm
+        if case .atLeast = reading { check.leaveOpen(because: reading.caveat) }
         return check
     }
 

@@ -20,6 +20,7 @@ extension RunRecord {
             + [.unhandledRecords, .deadLetters, .strandedMessages, .unprovided]
         for metric in ExperimentMetric.allCases
         where !([.latency, .alarm] + optional).contains(metric) {
+            if ExperimentMetric.loadMetrics.contains(metric), !self.plan.modelsLoad { continue }
             // These are slow to compute.
             if metric.isConsistencyMetric, self.plan.consistency == nil { continue }
             // Most experiments have no such steps, and no cache.

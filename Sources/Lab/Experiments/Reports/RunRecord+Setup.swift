@@ -16,8 +16,9 @@ extension RunRecord {
         report.regions = self.measures.names.regions
         report.parameters = self.plan.shownParameters
         let topology = self.events.isReal ? self.events.topology : self.plan.topology
-        // The simulated cluster of an experiment does not throttle.
-        let capacity = topology.map { self.events.isReal ? $0.tables.capacity : nil }
+        // A simulated cluster throttles only if it stands for production.
+        let throttles = self.events.isReal || self.plan.production.rate != nil
+        let capacity = topology.map { throttles ? $0.tables.capacity : nil }
         report.state(replication: topology?.replication, capacity: capacity.map { .init($0) })
         report.traffic = self.traffic
         report.steps = self.events.steps.map(self.makeStep)

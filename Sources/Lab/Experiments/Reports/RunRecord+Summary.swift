@@ -29,6 +29,7 @@ extension RunRecord {
         }
         let target = regions.isEmpty ? "the cluster" : NameListFormatter.format(regions, max: 3)
         if outages.count > 1 { return "\(outages.count) faults hit \(target) within \(length)" }
+        if first.fault.kind == .surge { return "The customers surged for \(length)" }
         return first.isEvacuation
             ? "\(target) was evacuated for \(length)"
             : "The fault \"\(first.text)\" lasted \(length)"

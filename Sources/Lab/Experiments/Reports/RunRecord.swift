@@ -26,7 +26,7 @@ final class RunRecord: Sendable {
         self.overhead = ReplicationLagBreakdown(measures, events: events)
     }
 
-    private var origin: Nanoseconds { self.events.firstRequest ?? self.measures.span.from }
+    var origin: Nanoseconds { self.events.firstRequest ?? self.measures.span.from }
 
     /// Converts a time on the history's clock to the report's.
     func reportTime(_ time: Nanoseconds) -> Seconds {
@@ -49,6 +49,7 @@ final class RunRecord: Sendable {
         self.addCustomers(to: &report)
         if report.verdict != .passed { report.evidence = self.evidence(for: report.expectations) }
         self.addJourneys(to: &report)
+        self.addLoad(to: &report)
         report.addConclusions()
         self.addExercise(to: &report)
         return report

@@ -14,6 +14,12 @@ import Topology
         var earlyUntil: Nanoseconds = 0
         /// Whether replicated writes may have waited for capacity at any time.
         var mayHaveDelayedReplication = false
+        /// The usage at the start of the traffic, at ``earlyUntil`` and at the end.
+        var usage:
+            (
+                start: CapacityShortage.Usage, early: CapacityShortage.Usage,
+                end: CapacityShortage.Usage
+            )?
     }
 
     private let cluster: TestClusterHandle
@@ -21,7 +27,7 @@ import Topology
     /// Whether the cluster can throttle; unknown until the run has started.
     private var isEnforced = false
     private var baseline: CapacityShortage.Usage?
-    private var early: (shortages: [CapacityShortage], until: Nanoseconds)?
+    private var early: (usage: CapacityShortage.Usage?, until: Nanoseconds)?
     private var isCollecting = false
 
     /// The longest wait for the setup's writes, which a fault of the setup may hold back.
@@ -55,9 +61,9 @@ import Topology
     func noteFirstFault() {
         guard self.isEnforced, self.early == nil else { return }
         let now = self.cluster.loop.now
-        (self.early, self.isCollecting) = (([], now), true)
+        (self.early, self.isCollecting) = ((nil, now), true)
         MainLoop.startTask {
-            self.early = (await self.fetchShortages() ?? [], now)
+            self.early = (await self.fetchUsage(), now)
             self.isCollecting = false
         }
     }
@@ -66,13 +72,19 @@ import Topology
     func endMeasurement() async -> Findings {
         guard self.isEnforced else { return Findings() }
         while self.isCollecting { await self.cluster.loop.sleep(milliseconds: 10) }
-        let (now, all) = (self.cluster.loop.now, await self.fetchShortages())
+        let (now, end) = (self.cluster.loop.now, await self.fetchUsage())
         await self.exemption.begin()
-        return Findings(
-            early: self.early?.shortages ?? all ?? [],
-            earlyUntil: self.early?.until ?? now,
-            mayHaveDelayedReplication: all?.contains { !$0.isRead } ?? true
+        let early = self.early ?? (end, now)
+        var findings = Findings(
+            early: self.findShortages(until: early.usage) ?? [],
+            earlyUntil: early.until,
+            mayHaveDelayedReplication: self.findShortages(until: end)?.contains { !$0.isRead }
+                ?? true
         )
+        if let start = self.baseline, let early = early.usage, let end {
+            findings.usage = (start, early, end)
+        }
+        return findings
     }
 
     /// Leaves a cluster that others use with its own limits.
@@ -81,8 +93,8 @@ import Topology
         await self.exemption.end()
     }
 
-    private func fetchShortages() async -> [CapacityShortage]? {
-        guard let baseline = self.baseline, let usage = await self.fetchUsage() else { return nil }
+    private func findShortages(until usage: CapacityShortage.Usage?) -> [CapacityShortage]? {
+        guard let baseline = self.baseline, let usage else { return nil }
         return CapacityShortage.find(from: baseline, to: usage)
     }
 

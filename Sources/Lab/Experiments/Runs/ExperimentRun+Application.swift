@@ -168,6 +168,7 @@ extension ExperimentRun {
     func addingRouterObservations(to events: ExperimentRunEvents) -> ExperimentRunEvents {
         var events = events
         events.observation.outside = self.outside.map(\.log)
+        events.observation.load = self.loadLog
         guard let router = self.application?.router, events.observation.routedCalls == nil else {
             return events
         }

@@ -17,11 +17,14 @@ extension ExperimentRun {
         var hasFaults = isInUse ? await self.steps.hasActiveFaults { _ in true } : false
         if !hasFaults {
             await self.awaitServices()
+            var healedAt = self.loop.now
             await self.awaitConvergence()
             await self.awaitOperator()
-            await self.awaitClientRecovery()
+            if self.plan.failoverOperator != nil { healedAt = self.loop.now }
+            await self.awaitClientRecovery(healedAt: healedAt)
         }
         await self.stopTraffic()
+        self.application?.router?.clearQueues()
         await self.stopOperator()
         self.events = self.addingRouterObservations(to: self.events)
         if isInUse, !hasFaults { hasFaults = await self.steps.hasActiveFaults { _ in true } }
@@ -117,13 +120,18 @@ extension ExperimentRun {
     }
 
     /// Keeps the traffic going until the clients have recovered and failed back, within limits.
-    private func awaitClientRecovery() async {
+    private func awaitClientRecovery(healedAt: Nanoseconds) async {
         guard self.events.firstRequest != nil else { return }
         let wait = RecoveryWaitPolicy(
             self.plan,
             since: self.loop.now,
             isEvacuated: self.steps.failoverOperator?.evacuated.isEmpty == false
         )
+        guard await !self.awaitGoodput(healedAt: healedAt) else {
+            self.events.observation.until = self.loop.now
+            self.events.observation.ending = .complete
+            return
+        }
         var checkAt = wait.earliestEnd
         var reason: String?
         // The regions without their customers, and the first call that may show a return.
@@ -202,7 +210,7 @@ extension ExperimentRun {
         self.plan.isHeld && (self.probe != nil || self.journeys != nil) && self.application != nil
     }
 
-    private var hasWorkloadEnded: Bool { self.program?.end != nil && !self.probeOutlastsProgram }
+    var hasWorkloadEnded: Bool { self.program?.end != nil && !self.probeOutlastsProgram }
 
     /// Ends the observation at the program's own exit, which may be before or after the recovery.
     private func recordProgramExit() {

@@ -60,9 +60,15 @@ extension ExperimentRun {
     }
 
     /// Deletes the expired items of every region, and leaves their replication to the caller.
-    func sweepTablesWithTTL() async throws(ClusterError) {
+    ///
+    /// With `secondsAhead`, each region acts as if that time had passed without replication.
+    func sweepTablesWithTTL(secondsAhead: Int?) async throws(ClusterError) {
         let tables = try await self.cluster.callControlAPI(SupervisorAPI.tables).tables
-        if tables.contains(where: { $0.ttlAttribute != nil }) { try await self.sweepSurvivors() }
+        guard tables.contains(where: { $0.ttlAttribute != nil }) else { return }
+        guard let secondsAhead else { return try await self.sweepSurvivors() }
+        for region in self.survivingRegions {
+            try await self.sweep(region, includesOtherRegions: true, secondsAhead: secondsAhead)
+        }
     }
 
     private var survivingRegions: [String] {
@@ -82,9 +88,12 @@ extension ExperimentRun {
         }
     }
 
-    private func sweep(_ region: String, includesOtherRegions: Bool) async throws(ClusterError) {
+    private func sweep(_ region: String, includesOtherRegions: Bool, secondsAhead: Int = 0)
+        async throws(ClusterError)
+    {
         let step = NodeAPI.TTLSweepStep {
             ($0.id, $0.includesOtherRegions) = (self.loop.now, includesOtherRegions)
+            $0.secondsAhead = UInt64(secondsAhead)
         }
         let deadline = self.loop.now + Self.sweepTimeout
         var statuses: [String: NodeAPI.TTLSweepStatus] = [:]

@@ -11,8 +11,9 @@ extension ExperimentRun {
     var environment: RunEnvironment {
         RunEnvironment(
             self.plan,
-            self.cluster,
+            self.cluster.state,
             self.directory,
+            clustersRoot: self.cluster.isOwn ? self.directory.cluster : ClusterDirectory.root,
             application: self.application,
             adapters: self.adapters
         )
@@ -33,8 +34,9 @@ extension ExperimentRun {
         }
         self.adapters = try await RunAdapters.install(
             for: self.plan,
-            on: self.cluster,
-            in: self.directory
+            cluster: self.cluster.state,
+            in: self.directory,
+            on: self.loop
         )
         for notice in self.adapters?.notices ?? [] { self.progress.log("! " + notice) }
         do throws(FileError) {

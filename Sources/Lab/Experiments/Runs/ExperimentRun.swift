@@ -96,6 +96,7 @@ import UserText
         self.capacity = CapacityMonitor(cluster)
         self.plannedEnd = plan.end
         self.functions = WorkloadStreamTriggers(cluster: cluster)
+        self.steps.onSurge = { [unowned self] in self.startSurge($0) }
         self.events.observation.primary = plan.scenario?.primary
         self.events.observation.limitedSubjects = plan.expectations.map(\.subject)
         self.events.notes = plan.scenario?.notes ?? []
@@ -289,12 +290,14 @@ import UserText
                 self.cluster.state,
                 cachedIn: self.plan.cachedRegions,
                 through: self.plan.isRouted ? self.cluster.state.globalPort : nil,
+                policy: self.plan.customerPolicy,
                 on: self.loop
             )
             self.load = generator
             self.steps.load = generator
             self.runbook.onUse = { generator.setTables($0) }
             generator.start()
+            self.followGlobalEndpoint(with: generator)
         case nil where self.startsAtFirstCall: break
         case nil where self.application != nil || self.plan.verify != nil && self.cluster.isOwn:
             self.progress.log("no program: the steps count from now")
@@ -318,7 +321,7 @@ import UserText
             let start = self.loop.now
             guard let failure = await probe.probeWithoutRecording() else {
                 self.events.firstRequest = start
-                probe.start()
+                probe.start(peakFactor: self.plan.peakSurgeFactor)
                 return true
             }
             let end = self.program?.end.map { "the program ended (\($0.text)) before it" }

@@ -17,7 +17,7 @@ struct LiveTrafficMonitor {
     }
 
     private let path: String
-    private var reader = HistoryReader()
+    private var reader = HistoryReader.skippingLines()
     /// The number of bytes that have been read or skipped.
     private(set) var position = 0
     private var classifier = ResponseClassifier()
@@ -109,7 +109,7 @@ struct LiveTrafficMonitor {
         isFromService: Bool
     ) {
         guard time >= self.since else { return }
-        self.initializeCounters()
+        self.addCountersOfNewRegions()
         if !isFromService { self.firstRequest = self.firstRequest ?? time }
         self.open[id] = (region, time)
         self.totals[Int(region)] += 1
@@ -125,10 +125,11 @@ struct LiveTrafficMonitor {
         }
     }
 
-    private mutating func initializeCounters() {
-        guard self.counts.isEmpty else { return }
-        self.counts = self.reader.header.regions.map { RegionCounts(name: $0) }
-        self.totals = [Int](repeating: 0, count: self.counts.count)
+    private mutating func addCountersOfNewRegions() {
+        for region in self.reader.names.regions.dropFirst(self.counts.count) {
+            self.counts.append(RegionCounts(name: region))
+            self.totals.append(0)
+        }
     }
 
     /// Returns and resets the counts of the regions that have received requests.

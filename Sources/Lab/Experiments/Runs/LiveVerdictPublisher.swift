@@ -1,11 +1,12 @@
 import CommandKit
-import ControlAPI
+public import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import LabKit
 import OperatingSystem
+import Overload
 import Primitives
-import RunReports
+public import RunReports
 import Services
 import UserText
 
@@ -51,6 +52,8 @@ import UserText
     /// Called when ``isDowntimeExceeded`` becomes true.
     var onDowntimeExceeded: () -> Void = {}
     private var lines: [ExpectationStatus]
+    private var goodputUpdatedAt: Nanoseconds = 0
+    private var goodput: SupervisorAPI.ExperimentProgress.Goodput?
     /// Whether the experiment has limits on downtime, and all of them have been exceeded.
     private(set) var isDowntimeExceeded = false
 
@@ -100,6 +103,7 @@ import UserText
                     schedule.measuredAt = self.loop.now
                     latest = self.takeSnapshot()
                 }
+                if self.plan.modelsLoad { self.updateGoodput() }
                 if !self.isOver { await self.publish(latest, state: latest.state.rawValue) }
                 self.isBusy = false
                 await self.loop.sleep(until: self.loop.nextTick(every: Self.interval))
@@ -128,6 +132,7 @@ import UserText
                 result: result
             )
         }
+        self.goodput = report.load?.goodputChart
         await self.publish(self.takeSnapshot(), state: report.verdict.rawValue)
     }
 
@@ -161,6 +166,21 @@ import UserText
                 )
             )
         }
+    }
+
+    /// Draws the chart again once for each of its steps, which grow with the run.
+    private func updateGoodput() {
+        let step = Nanoseconds((self.goodput?.step ?? 0) * 1e9)
+        guard self.loop.now + Self.interval / 2 >= self.goodputUpdatedAt + step else { return }
+        let events = self.takeEvents()
+        guard var log = events.observation.load, let start = events.firstRequest else { return }
+        log.addCalls(of: events.observation)
+        let chart = LoadAnalysis(log, disturbances: []).chart(from: start)
+        let load = RunReport.Load {
+            $0.unit = self.plan.customers?.unit ?? "calls"
+            ($0.step, $0.series) = (RunMetricFormat.seconds(chart.step), chart.series)
+        }
+        (self.goodput, self.goodputUpdatedAt) = (load.goodputChart, self.loop.now)
     }
 
     private func updateExpectations(_ events: ExperimentRunEvents) async {
@@ -212,6 +232,7 @@ import UserText
         let progress = SupervisorAPI.ExperimentProgress {
             ($0.title, $0.state, $0.faultAtNs) = (self.plan.title, state, snapshot.faultAt)
             ($0.isServed, $0.unserved) = (snapshot.unserved?.isEmpty, snapshot.unserved ?? [])
+            $0.goodput = self.goodput
             $0.waiting = snapshot.waiting.map { UInt64(clamping: $0) }
             ($0.expectations, $0.again) = (
                 self.lines, "atoll replay " + TextEscaper.quoteForShell(self.run)
@@ -222,6 +243,19 @@ import UserText
         if response == 409, !self.isRejected {
             self.isRejected = true
             self.onRejection()
+        }
+    }
+}
+
+extension RunReport.Load {
+    /// The chart in the dashboard's format.
+    public var goodputChart: SupervisorAPI.ExperimentProgress.Goodput? {
+        self.series.map { series in
+            .init {
+                ($0.unit, $0.step) = (self.unit, self.step)
+                ($0.offered, $0.attempts) = (series.offered, series.attempts)
+                $0.served = series.served
+            }
         }
     }
 }

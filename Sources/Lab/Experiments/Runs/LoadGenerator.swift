@@ -1,8 +1,10 @@
 import CommandKit
+import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import JSON
 import LoadEngine
+import Overload
 import Primitives
 import TableTemplates
 
@@ -56,6 +58,8 @@ extension GeneratedLoadPlan {
     private let workloads: [RegionWorkload]
     private let endpoints: [LoadGeneratorEndpoint]
     private var timer: LoopTimer?
+    /// Nil if each request is sent once, and at once.
+    let customers: GeneratedCustomers?
     /// The clients' cache accesses so far.
     private(set) var caches = CacheAccessLog()
 
@@ -65,6 +69,7 @@ extension GeneratedLoadPlan {
         _ cluster: ClusterState,
         cachedIn cached: [String],
         through globalPort: UInt16?,
+        policy: CustomerPolicy?,
         on loop: EventLoop
     ) throws(ClusterError) {
         let unsent = UnsentRequestReporter(gatewayPort: cluster.gatewayPort, on: loop)
@@ -106,7 +111,11 @@ extension GeneratedLoadPlan {
                 RegionWorkload(plan, at: $0, rate: Int(rate), on: loop)
             }
         }
+        self.customers = policy.map {
+            GeneratedCustomers($0, regions: endpoints.map(\.region), rate: plan.total, on: loop)
+        }
         for workload in self.workloads {
+            workload.customers = self.customers
             workload.onCacheAccess = { [weak self] in self?.caches.accesses.append($0) }
         }
     }
@@ -114,8 +123,20 @@ extension GeneratedLoadPlan {
     func start() {
         let (run, rates) = (self.loop.now / 1_000_000, self.workloads.map(\.rate))
         for workload in self.workloads { workload.run = run }
-        self.timer = OpenLoopSchedule.start(ratesPerSecond: rates, tick: 1_000_000, on: self.loop) {
-            self.workloads[$0].sendRequest(at: $1)
+        self.timer = OpenLoopSchedule.start(
+            ratesPerSecond: rates,
+            tick: 1_000_000,
+            surges: { self.customers?.log.schedule?.surges ?? [] },
+            on: self.loop
+        ) { self.workloads[$0].sendRequest(at: $1) }
+    }
+
+    /// Takes note of the regions that a global endpoint gives the clients of each region.
+    func follow(_ status: GatewayAPI.RoutingStatus) {
+        for workload in self.workloads {
+            let answer = status.answers.first { $0.from == workload.endpoint.region }
+            let region = answer?.held ?? answer?.regions.first
+            workload.routedRank = self.endpoints.first { $0.region == region }?.rank
         }
     }
 
@@ -139,6 +160,7 @@ extension GeneratedLoadPlan {
     /// Stops sending, and waits for requests in flight to finish or time out.
     func stop() async -> [ClientAttempt] {
         self.timer?.cancel()
+        self.customers?.stop()
         await self.loop.sleep(milliseconds: ClientAttempt.timeout / 1_000_000 + 50)
         return self.workloads.flatMap { $0.finish() }
     }
@@ -160,6 +182,9 @@ private struct LoadGeneratorEndpoint {
     private let region: String
     private(set) var endpoint: LoadGeneratorEndpoint
     var onCacheAccess: (CacheAccessLog.Access) -> Void = { _ in }
+    var customers: GeneratedCustomers?
+    /// The region to which a global endpoint sends these clients, as far as it is known.
+    var routedRank: UInt8?
     let rate: Int
     /// Tells this run's writes from those of others in the same cluster.
     var run: UInt64 = 0
@@ -203,28 +228,61 @@ private struct LoadGeneratorEndpoint {
         return "\(self.region)-\(self.run)-\(index)"
     }
 
-    /// Sends one request; a write to several tables succeeds only if all of them accept it.
     func sendRequest(at start: UInt64) {
-        self.count += 1
         let mayWrite = self.plan.writers?.contains(self.region) ?? true
         let isRead = self.random.next() % 100 < UInt64(self.plan.reads) || !mayWrite
-        let (key, name) = (self.nextKey(isRead: isRead), "\(self.region)#\(self.run)-\(self.count)")
+        let key = self.nextKey(isRead: isRead)
+        let kind: RequestKind = isRead ? .getItem : .putItem
+        if let customers = self.customers {
+            return customers.beginRequest(self.makeTransport(key: key, kind: kind))
+        }
+        let index = self.attempts.count
+        self.attempts.append(ClientAttempt(start: start, region: self.endpoint.rank, kind: kind))
+        self.send(key: key, isRead: isRead, start: start) { outcome, reply in
+            self.attempts[index].end = reply == nil && outcome == .failed ? start : self.loop.now
+            self.attempts[index].outcome = outcome
+        }
+    }
+
+    private func makeTransport(key: String, kind: RequestKind) -> GeneratedCustomers.Transport {
+        var rank = self.endpoint.rank
+        return GeneratedCustomers.Transport {
+            rank = self.endpoint.rank
+            return Int(self.routedRank ?? rank)
+        } send: { start, _, done in
+            self.send(key: key, isRead: kind.isRead, start: start) { outcome, reply in
+                done(.init(outcome, response: reply, after: self.loop.now - start))
+            }
+        } record: { start, _, result in
+            let end = self.loop.now
+            self.attempts.append(
+                .init(start: start, end: end, region: rank, kind: kind, outcome: .init(result))
+            )
+        }
+    }
+
+    /// Sends one attempt; a write to several tables succeeds only if all of them accept it.
+    private func send(
+        key: String,
+        isRead: Bool,
+        start: UInt64,
+        done: @escaping (ClientAttempt.Outcome, ReceivedResponse?) -> Void
+    ) {
+        self.count += 1
+        let name = "\(self.region)#\(self.run)-\(self.count)"
         let attributes = self.plan.primaryKey(for: key)
         var body: JSONValue =
             isRead
             ? ["Key": attributes] : ["Item": attributes.addingMembers(["w": ["S": .string(name)]])]
         if isRead, self.plan.readsStrongly { body["ConsistentRead"] = true }
         let endpoint = self.endpoint
-        let index = self.attempts.count
-        let kind: RequestKind = isRead ? .getItem : .putItem
-        self.attempts.append(ClientAttempt(start: start, region: endpoint.rank, kind: kind))
         guard !self.client.isFull else {
-            self.attempts[index].end = start
-            self.attempts[index].outcome = .failed
-            return self.client.countUnsent()
+            self.client.countUnsent()
+            return done(.failed, nil)
         }
         let tables = self.tables.prefix(isRead ? 1 : .max)
-        var (open, worst) = (tables.count, ClientAttempt.Outcome.served)
+        var open = tables.count
+        var worst: (outcome: ClientAttempt.Outcome, reply: ReceivedResponse?) = (.served, nil)
         for table in tables {
             let isOwn = self.plan.reconnects > 0 && self.random.next() % 100 < self.plan.reconnects
             self.client.send(
@@ -247,10 +305,8 @@ private struct LoadGeneratorEndpoint {
                     )
                 }
                 open -= 1
-                if response.rawValue > worst.rawValue { worst = response }
-                guard open == 0 else { return }
-                self.attempts[index].end = self.loop.now
-                self.attempts[index].outcome = worst
+                if response.rawValue > worst.outcome.rawValue { worst = (response, reply) }
+                if open == 0 { done(worst.outcome, worst.reply) }
             }
         }
     }

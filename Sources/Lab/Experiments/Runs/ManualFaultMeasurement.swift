@@ -3,7 +3,7 @@ import ControlAPI
 import EventLoop
 import ExperimentMetrics
 import LabKit
-public import Primitives
+import Primitives
 import RunReports
 import Topology
 
@@ -16,19 +16,21 @@ public struct ManualFaultMeasurement {
         (self.expectations, self.version) = (expectations, version)
     }
 
-    /// Writes the report of the most recent period to a new directory.
-    public func measure(cluster name: String?, last span: Nanoseconds, periodText text: String)
+    /// Writes the report of the period since a wall time to a new directory.
+    public func measure(cluster name: String?, since start: UInt64, periodText text: String)
         throws(ClusterError) -> RunDirectory
     {
-        let (cluster, reported, routing, now) = try MainLoop.run { loop throws(ClusterError) in
+        let (cluster, reported, routing, since, now) = try MainLoop.run {
+            loop throws(ClusterError) in
+            let wall = LocalTimeFormat.now
+            let since = loop.now - min(loop.now, wall - min(wall, start))
             let cluster = try await TestClusterHandle.attach(toCluster: name, on: loop)
             let routing = await cluster.globalEndpointSettings()
-            return (cluster, await cluster.fetchLagAndCapacity(), routing, loop.now)
+            return (cluster, await cluster.fetchLagAndCapacity(), routing, since, loop.now)
         }
         let plan = try self.makePlanForRunningCluster(for: cluster.state, period: text)
         var settings = ExperimentRunEvents()
         settings.topology = plan.topology
-        let since = now - min(now, span)
         let measures = try RealClusterRun.computeMetricsFromHistory(
             files: cluster.records,
             events: settings,
@@ -54,7 +56,7 @@ public struct ManualFaultMeasurement {
 
     private func makePlanForRunningCluster(
         for cluster: ClusterState,
-        period span: String
+        period: String
     ) throws(ClusterError) -> ExperimentPlan {
         let directory = ClusterDirectory(path: cluster.directory)
         let topology: Topology
@@ -68,7 +70,7 @@ public struct ManualFaultMeasurement {
         }
         var plan = ExperimentPlan(
             name: "by-hand",
-            title: "\(cluster.name), the last \(span)",
+            title: "\(cluster.name), \(period)",
             directory: Files.currentDirectory,
             topology: topology,
             topologyText: []

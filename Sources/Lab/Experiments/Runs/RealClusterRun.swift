@@ -138,7 +138,7 @@ struct RealClusterRun {
             in: directory,
             isImmediate: self.plan.isImmediate,
             keepsCredentials: self.plan.keepsCredentials,
-            options: self.plan.choices.arguments,
+            options: self.plan.choices.arguments + ["--unmeasured"],
             avoiding: self.plan.probe?.port
                 ?? self.plan.services.flatMap(\.fixedPorts.values).max(),
             on: loop

@@ -17,7 +17,7 @@ struct RecoveryWaitPolicy: Sendable {
     /// After a region is lost permanently, a client may still stall each time it retries there.
     private static let leastAfterLoss: Nanoseconds = .seconds(10)
     private static let failbackMax: Nanoseconds = .seconds(10)
-    private static let routerDelayMax: Nanoseconds = .seconds(300)
+    static let routerDelayMax: Nanoseconds = .seconds(300)
 
     init(_ plan: ExperimentPlan, since start: Nanoseconds, isEvacuated: Bool) {
         let subjects = plan.expectations.map(\.subject).filter { $0.metric == .rto }

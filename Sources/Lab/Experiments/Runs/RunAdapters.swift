@@ -15,15 +15,15 @@ import Topology
     /// Returns nil if the run starts no command, or if its commands may use AWS.
     static func install(
         for plan: ExperimentPlan,
-        on cluster: TestClusterHandle,
-        in directory: RunDirectory
+        cluster state: ClusterState,
+        in directory: RunDirectory,
+        on loop: EventLoop
     ) async throws(ClusterError) -> RunAdapters? {
         let commands = plan.commands
         guard !plan.keepsCredentials, !commands.isEmpty else { return nil }
         // No cluster can have this name, and the folder is deleted with the run's cluster.
         let root = Files.absolutePath(directory.cluster) + "/.adapters"
         var adapters = RunAdapters(pythonHooks: try PythonHooks(installingIn: root))
-        let state = cluster.state
         let ports = [state.gatewayPort] + state.regions.map(\.port) + state.nodes.map(\.port)
         let kinds = commands.map { LanguageAdapter.detect(for: $0.words, in: $0.directory) }
         for kind in LanguageAdapter.allCases where kinds.contains(kind) {
@@ -31,7 +31,7 @@ import Topology
             let added = try await adapter.readVariables(
                 from: ClientEnvironment.current.merging(adapters.variables),
                 ownPorts: ports + [state.globalPort].compactMap { $0 },
-                on: cluster.loop
+                on: loop
             )
             adapters.variables.merge(added) { $1 }
             adapters.installed.append(adapter)

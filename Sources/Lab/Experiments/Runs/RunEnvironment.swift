@@ -22,12 +22,12 @@ import Topology
 
     init(
         _ plan: ExperimentPlan,
-        _ cluster: TestClusterHandle,
+        _ state: ClusterState,
         _ directory: RunDirectory,
+        clustersRoot: String,
         application: RunningApplication?,
         adapters: RunAdapters?
     ) {
-        let state = cluster.state
         // A running cluster's topology overrides the experiment's.
         let file = ClusterDirectory(path: state.directory).topologyFile
         let topology = (try? Topology.load(nameOrPath: file, defaultName: "atoll")) ?? plan.topology
@@ -50,7 +50,8 @@ import Topology
             .merging(providers) { $1 }
             .merging([
                 // The program's `atoll` commands must find this cluster from any folder.
-                "ATOLL_DIR": cluster.isOwn ? directory.cluster : ClusterDirectory.root,
+                "ATOLL_DIR": clustersRoot,
+                "ATOLL_CLUSTER": state.name,
                 TableStepExecutor.variable: Files.absolutePath(directory.tablesInUse),
                 "ATOLL_RUN_DIR": Files.absolutePath(directory.files),
             ]) { $1 }

@@ -5,6 +5,7 @@ import FaultModel
 import Functions
 import JSON
 import LabKit
+import Overload
 import Primitives
 import RequestFaults
 import Services
@@ -37,6 +38,7 @@ import Services
 
     /// The generated load; nil if a program supplies the traffic.
     var load: LoadGenerator?
+    var onSurge: (ArrivalSchedule.Surge) -> Void = { _ in }
     /// The operator, who also executes the steps that switch a region.
     var failoverOperator: FailoverOperator?
     /// The part of `duplicate-delivery` that the run applies itself; nil without services.
@@ -120,6 +122,7 @@ import Services
             case .failOver(let from, let to):
                 guard let load = self.load else { throw ClusterError(Self.noLoadMessage, hint: "") }
                 try load.failOver(from: from, to: to)
+            case .surge(let factor): await self.surge(by: factor, for: step.duration)
             case .route(let region, let isOn) where self.failoverOperator != nil:
                 let outcome = await self.failoverOperator?.switchRegion(region, isOn: isOn)
                 self.results[index].outcome = outcome
@@ -140,6 +143,16 @@ import Services
             self.results[index].problem = error.message
         }
         self.results[index].endedAt = self.loop.now
+    }
+
+    private func surge(by factor: Double, for duration: Nanoseconds) async {
+        let period = self.loop.now..<self.loop.now + duration
+        self.onSurge(.init(period, factor: factor))
+        while self.loop.now < period.upperBound, !self.runbook.isStopped {
+            await self.loop.sleep(
+                until: min(period.upperBound, self.loop.nextTick(every: .seconds(1)))
+            )
+        }
     }
 
     private func injectFault(_ request: FaultRequest, step index: Int, due: Nanoseconds)

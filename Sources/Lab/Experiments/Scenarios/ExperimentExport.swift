@@ -23,7 +23,7 @@ public struct ExperimentExport {
     {
         self.plan = plan
         do throws(TopologyError) {
-            if let name {
+            if let name = name ?? plan.projectPath {
                 let path = try ExperimentFiles.standard.resolvePath(of: name)
                 let bytes = try ExperimentFiles.readFile(at: path)
                 self.root = try ExperimentReader.parseYAML(bytes, path: path)
@@ -37,10 +37,14 @@ public struct ExperimentExport {
                 hint: "Name an experiment file instead."
             )
         }
+        if plan.projectPath != nil {
+            let entries = self.root.entries.filter { ExperimentReader.clusterKeys.contains($0.key) }
+            self.root.content = .mapping(entries)
+        }
         for key in ["replication", "capacity", "time", "consistency", "add-replicas", "clock"] {
             if let text = values("--" + key).last { self.root.set(key, to: YAMLNode(text)) }
         }
-        if !values("--tables").isEmpty {
+        if !values("--tables").isEmpty || plan.projectPath != nil && plan.definesTables {
             let own = self.root["tables"].map { [$0] + $0.elements } ?? []
             let entries = own.filter { !$0.entries.isEmpty } + plan.tables.map { YAMLNode($0) }
             self.root.set("tables", to: YAMLNode(line: 1, content: .sequence(entries)))
@@ -71,7 +75,7 @@ public struct ExperimentExport {
         where self.plan.parameters[name] != nil {
             values[name] = value
         }
-        self.root = ExperimentReader.applyingTTL(from: &values, to: self.root)
+        _ = ExperimentReader.applySettings(from: &values, to: &self.root)
         guard !values.isEmpty else { return }
         let entries = values.sorted { $0.key < $1.key }.map { ($0.key, YAMLNode($0.value)) }
         self.root.set("parameters", to: YAMLNode(mapping: entries))
@@ -163,7 +167,7 @@ extension YAMLNode {
     }
 
     /// Removes a key of a mapping, and appends its new value.
-    fileprivate mutating func set(_ key: String, to value: YAMLNode?) {
+    mutating func set(_ key: String, to value: YAMLNode?) {
         let added = value.map { [YAMLEntry(key: key, line: 1, value: $0)] } ?? []
         self.content = .mapping(self.entries.filter { $0.key != key } + added)
     }

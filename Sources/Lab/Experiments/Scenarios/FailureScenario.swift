@@ -4,7 +4,7 @@ import YAML
 /// A schedule of faults that can replace the steps of any experiment.
 public struct FailureScenario: Sendable {
     enum Requirement: String, CaseIterable {
-        case standby, router
+        case standby, router, production
     }
 
     public let name: String
@@ -27,6 +27,9 @@ public struct FailureScenario: Sendable {
         if needsStandby, plan.scenarioTargets.standby == nil { return "it needs a second region" }
         if self.requirements.contains(.router), plan.routing == nil {
             return "it needs a router or a global endpoint"
+        }
+        if self.requirements.contains(.production), plan.production.rate == nil {
+            return "it needs the key production"
         }
         return nil
     }
@@ -56,8 +59,8 @@ extension ExperimentReader {
         let name = Self.experimentName(forPath: self.path)
         let title = self.readString(fields?["title"], of: "title", allowed: "a string")
         let parameters = self.readParameters(fields?["parameters"], overrides: [:])
-        let words =
-            self.readStringList(fields?["requires"], of: "requires", allowed: "standby or router")
+        let allowed = "standby, router or production"
+        let words = self.readStringList(fields?["requires"], of: "requires", allowed: allowed)
         let requirements = words.compactMap {
             let node = YAMLNode(line: $0.line, content: .scalar($0.text))
             return self.readEnum(node, of: "requires", as: FailureScenario.Requirement.self)
@@ -82,9 +85,7 @@ extension ExperimentReader {
         let entries = node.flatMap {
             self.readEntries($0, of: "scenarios", under: " under scenarios")
         }
-        plan.customScenarioNames = (entries ?? []).map(\.key).filter {
-            !ScenarioCatalog.standardNames.contains($0)
-        }
+        plan.scenariosWithExpectations = (entries ?? []).map(\.key)
         for entry in entries ?? [] {
             let name = "the scenario \(Self.quoted(entry.key))"
             guard let fields = self.readFields(entry.value, of: name, known: ["expect"]) else {

@@ -8,7 +8,8 @@ public enum ScenarioCatalog {
         "no-fault", "region-dead", "region-silent", "region-cut", "region-errors", "region-refuses",
         "region-slow", "dynamodb-down", "writes-fail", "standby-down", "partition", "one-way-cut",
         "slow-replication", "early-failback", "flapping", "clock-skew", "evacuation", "region-lost",
-        "failover-in-partition", "failover-with-lag", "failover-with-skew",
+        "failover-in-partition", "failover-with-lag", "failover-with-skew", "failover-with-surge",
+        "short-outage", "throttled-replica",
     ]
 
     static let folder = BuiltInFiles.experiments + "/scenarios/"

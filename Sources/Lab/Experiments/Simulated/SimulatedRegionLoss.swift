@@ -38,7 +38,8 @@ struct SimulatedRegionLoss {
                 return application.time ?? 0 < self.cut && !isDropped
             case .delivery(let delivery): return delivery.time < self.cut
             case .pageRequest, .row, .page, .final, .settled: return false
-            case .table, .disassociate, .fault, .heal, .note: return true
+            case .table, .disassociate, .replicaDeletion, .regions, .fault, .heal, .note:
+                return true
             }
         }
     }

@@ -4,6 +4,7 @@ import ExperimentMetrics
 import FaultModel
 import History
 import LabKit
+import Overload
 import Primitives
 import Simulation
 import Topology
@@ -74,6 +75,11 @@ struct SimulatedRun {
         self.cluster = cluster
         do throws(FaultError) {
             for step in plan.steps where step.request != nil {
+                guard !plan.modelsLoad else {
+                    throw .notSimulated(
+                        "\"\(step.text)\": a simulated step cannot count requests under load"
+                    )
+                }
                 guard step.table == nil, plan.cachedRegions.isEmpty else {
                     throw .notSimulated(
                         "\"\(step.text)\": a simulated step cannot count requests if it is a table "
@@ -122,13 +128,13 @@ struct SimulatedRun {
         workload.hotPercent = 0
         workload.keysHaveHomeRegions = self.load.items != .shared
         // With home regions, the keys are divided among the regions.
-        workload.keys = self.load.keys ?? self.load.total
+        workload.keys = self.load.totalItemCount
         workload.writers = self.load.writers?.compactMap { name in
             self.plan.topology.regions.firstIndex { $0.name == name }
         }
         workload.timeout = ClientAttempt.timeout
         // The load is an open loop, so no request may wait for a free client.
-        workload.clientsPerRegion = Int(workload.rate) * 2 + 10
+        workload.clientsPerRegion = Int(Double(workload.rate) * self.plan.peakCallFactor) * 2 + 10
         workload.mix = WorkloadPlan.OperationMix(
             put: UInt64(100 - self.load.reads),
             eventualGet: UInt64(self.load.reads)
@@ -185,6 +191,10 @@ struct SimulatedRun {
         }
         scenario.caches = schedule.caches.plan
         scenario.globalEndpoint = schedule.routes
+        scenario.customers = CustomerPlan(schedule.plan, self.load)
+        if self.plan.production.rate != nil {
+            scenario.capacity = self.plan.topology.tables.capacity
+        }
         scenario.backups = self.restores.backups
         for step in self.plan.steps {
             guard let work = step.table, let rule = work.watched else { continue }
@@ -248,6 +258,7 @@ struct SimulatedRun {
             events.observation.lostRegions = self.plan.lostRegions
             (events.observation.ending, events.observation.until) = (.complete, loss.trafficEnd)
         }
+        events.observation.load = report.customers?.log
         events.steps = Self.stepResults(of: schedule, report: report)
         self.restores.recordOutcomes(report.restores, into: &events)
         if let (outcome, end) = report.timeoutProbeResult,
@@ -263,11 +274,13 @@ struct SimulatedRun {
                 events.steps[index].problem = error.message
             }
         }
+        let attempts =
+            report.customers?.attempts.map(ClientAttempt.init)
+            ?? report.routes?.assignAttemptsToHomeRegions(log.attempts)
         let measures = RunMeasurements(
             log,
             history.names,
-            attempts: report.routes?.assignAttemptsToHomeRegions(log.attempts)
-                .filter { $0.start < loss?.trafficEnd ?? .max },
+            attempts: attempts?.filter { $0.start < loss?.trafficEnd ?? .max },
             outages: schedule.plan.simulatedOutages(faults: schedule.faults, report: report),
             tableStepResults: events.findings,
             caches: schedule.caches.makeCacheLog(from: report, history: log, names: history.names),

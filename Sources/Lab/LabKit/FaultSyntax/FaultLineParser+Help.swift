@@ -153,11 +153,11 @@ extension FaultLineParser {
         --effect EFFECT: lost-response, late-write, error, throttle, delay, stale-read, \
         stale-index, unprocessed, short-page, transaction-conflict, expired-iterator or \
         duplicate-delivery (required)
+        \(duration)
         \(selectors)
         --region REGION: only requests to this region
         --error ERROR: the client's error: an HTTP status, an error name, reset or timeout
         --latency DURATION: for delay: its length (default 1s); for late-write: the longest wait
-        \(duration)
         \(clusterAndJSON)
         $ atoll fault request --effect lost-response --operation UpdateItem --nth 1 # applied twice?
         $ atoll fault request --effect stale-read --table shop --key 'pk=stock*' # earlier versions
@@ -208,9 +208,9 @@ extension FaultLineParser {
         fault endpoint: make a region's endpoint fail while its nodes stay healthy
         REGION: a region
         --shape SHAPE: refuse (connections), silent (no response), errors or slow (required)
+        \(duration)
         \(outage)
         \(selectors)
-        \(duration)
         \(clusterAndJSON)
         $ atoll fault endpoint us-east-1 --shape silent --for 1m # clients time out
         $ atoll fault endpoint us-east-1 --shape errors --error AccessDeniedException # locked out
@@ -226,8 +226,8 @@ extension FaultLineParser {
         REGION: a region
         --shape SHAPE: dead (default: nodes are killed), cut (network is isolated), or an \
         endpoint failure: refuse, silent, errors or slow
-        \(outage)
         \(duration)
+        \(outage)
         \(clusterAndJSON)
         $ atoll fault region-down us-east-1 --for 1m # a minute without a region
         $ atoll fault region-down us-east-1 --shape cut # the region runs but is unreachable
@@ -236,11 +236,12 @@ extension FaultLineParser {
         \(clusterAndJSON)
         $ atoll faults # IDs, ages, time left and effects
 
-        heal: remove one fault or all faults, and verify recovery
+        heal: remove faults, and print the outage's RTO, RPO and lost writes
         [ID]: such as f1, from "atoll faults"
         --all: remove every fault
+        --wait DURATION: how long to wait for the outage's final result (default 15s)
         \(clusterAndJSON)
-        $ atoll heal f1 # undo one fault; under atoll load, print its RTO and RPO
+        $ atoll heal f1 # undo one fault, and see what it did to the clients
         $ atoll heal --all # undo everything
         = the faults are healed
         = a problem remains, such as a partition without a leader

@@ -9,6 +9,7 @@ extension ClusterPlan {
         self.regions = topology.regions.map { Region(name: $0.name, nodes: $0.nodes.count) }
         self.replicationFactor = topology.replicationFactor
         self.partitionsPerTable = topology.partitionsPerNewTable
+        self.spreadsNewTables = true
         self.isImmediate = topology.tables.isImmediate
         self.usesHybridClocks = topology.timestamps == .hybrid
         self.durability = topology.temporaryDurability == .disk ? .disk : .process

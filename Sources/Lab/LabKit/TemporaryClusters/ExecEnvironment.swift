@@ -8,8 +8,6 @@ struct ExecEnvironment {
     let topology: Topology
     let state: ClusterState
     let keepsCredentials: Bool
-    /// Whether the caller is `with-atoll`, which leaves the profile's region alone.
-    let isWrapped: Bool
 
     private let inherited = ClientEnvironment.current
 
@@ -20,18 +18,12 @@ struct ExecEnvironment {
             directory: self.state.directory,
             read: readFileBytes
         )
-        let region = self.topology.region(self.topology.defaultRegion).name
-        var result = access.makeEnvironment(
+        let result = access.makeEnvironment(
             from: self.inherited,
             address: access.endpointURL(port: self.state.gatewayPort),
-            region: self.isWrapped ? self.state.regions[0].name : region,
+            region: self.topology.region(self.topology.defaultRegion).name,
             keepsCredentials: self.keepsCredentials
         )
-        if self.isWrapped, self.inherited.profileRegion != nil {
-            for name in ["AWS_REGION", "AWS_DEFAULT_REGION"] where self.inherited[name] == nil {
-                result = result.removingVariable(name)
-            }
-        }
         return result.addingLoopbackToNoProxy.settingVariables([
             "ATOLL_DIR": root, "PATH": "\(root)/bin:\(self.inherited.searchPath)",
         ])

@@ -34,6 +34,7 @@ public import Topology
             isImmediate: true,
             isRecorded: false,
             like: emulator,
+            measuresOutages: false,
             on: loop
         )
     }
@@ -46,6 +47,7 @@ public import Topology
         like emulator: ThirdPartyEmulator?,
         extraPort: UInt16? = nil,
         keepsCredentials: Bool = false,
+        measuresOutages: Bool = true,
         on loop: EventLoop
     )
         async throws(ClusterError)
@@ -65,6 +67,7 @@ public import Topology
         if let emulator { launch.options += ["--like", emulator.rawValue] }
         if let extraPort { launch.options += ["--extra-port", "\(extraPort)"] }
         if keepsCredentials { launch.options.append("--keep-credentials") }
+        if !measuresOutages { launch.options.append("--unmeasured") }
         (self.topology, self.root, self.emulator) = (topology, root, emulator)
         self.pythonHooks = try PythonHooks(installingIn: root)
         do throws(ClusterError) {
@@ -75,7 +78,7 @@ public import Topology
         }
     }
 
-    /// Whether a program can be started with ``clientEnvironment(keepsCredentials:isWrapped:)``.
+    /// Whether a program can be started with ``clientEnvironment(keepsCredentials:)``.
     public nonisolated static func canRunProgram(
         _ program: String,
         emulating emulator: ThirdPartyEmulator?
@@ -86,14 +89,11 @@ public import Topology
     }
 
     /// The environment in which AWS SDKs and `atoll` use this cluster.
-    public func clientEnvironment(keepsCredentials: Bool, isWrapped: Bool = false)
-        -> ClientEnvironment
-    {
+    public func clientEnvironment(keepsCredentials: Bool) -> ClientEnvironment {
         ExecEnvironment(
             topology: self.topology,
             state: self.cluster.state,
-            keepsCredentials: keepsCredentials,
-            isWrapped: isWrapped
+            keepsCredentials: keepsCredentials
         ).makeEnvironment(root: self.root).removingVariable("ATOLL_EXEC").removingVariable(
             "ATOLL_LIKE"
         )

@@ -12,8 +12,7 @@ import UserText
 /// A control API client for a run's cluster, which the run either started or found running.
 @MainLoop public final class TestClusterHandle {
     public nonisolated let state: ClusterState
-    /// The files of the recorded history, with the clients' file first.
-    public nonisolated let records: [String]
+    private nonisolated let recording: HistoryRecordingFiles
     private let http: HTTPClient
     public let loop: EventLoop
     private var process: ChildProcess?
@@ -33,12 +32,19 @@ import UserText
     ) {
         state.applyInternalAccessPolicy()
         self.state = state
-        self.records =
-            [recording.clients] + state.nodes.map { recording.nodeFilePath(of: $0.name) }
+        self.recording = recording
         self.http = HTTPClient(loop)
         self.loop = loop
         self.process = process
         self.attachedAt = loop.now
+    }
+
+    /// The files of the recorded history, with the clients' file first.
+    ///
+    /// They include those of nodes that have been added or removed.
+    public nonisolated var records: [String] {
+        let clients = self.recording.clients
+        return [clients] + self.recording.parts.filter { $0 != clients }
     }
 
     public var isOwn: Bool { self.process != nil }

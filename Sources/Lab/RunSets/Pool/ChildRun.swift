@@ -21,6 +21,7 @@ public final class ChildRun {
     private var exit: (status: Int64, signal: Int32)?
     private var process: ChildProcess?
     private var killAt: Nanoseconds?
+    private var earlyReportTime = 0
     private let output: ChildOutput
     private let startedAt: Nanoseconds
     private let timeout: Nanoseconds
@@ -31,6 +32,8 @@ public final class ChildRun {
     static let variedVariable = "ATOLL_VARIED"
     /// The time that an interrupted run has to stop its programs and its cluster.
     private static let stopTimeout: Nanoseconds = .seconds(15)
+    /// Linux gives such a process a tenth of the processor time of a usual one.
+    private static let backgroundNiceness: Int32 = 10
 
     /// Makes this process end with its set, if a set started it.
     public static func terminateWithSet() {
@@ -74,6 +77,8 @@ public final class ChildRun {
             self.output.finish()
             throw ClusterError(error)
         }
+        guard request.isBackground, let pid = self.process?.pid else { return }
+        setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(pid), Self.backgroundNiceness)
     }
 
     /// Empties a run's folder, and opens its log.
@@ -93,6 +98,17 @@ public final class ChildRun {
 
     /// Brings the log up to date.
     func copyOutput() { self.output.copy() }
+
+    /// Returns the findings that a run of `--all-orders` has saved since the last call, if any.
+    func takeEarlyReport() -> RunResult? {
+        let time = Files.modificationTime(self.directory + "/report.json")
+        guard time != self.earlyReportTime, !self.hasExited,
+            let report = try? RunDirectory.readReport(in: self.directory)
+        else { return nil }
+        self.earlyReportTime = time
+        guard report.isIncomplete == true else { return nil }
+        return RunResult(key: self.request.key, directory: self.directory, report: report)
+    }
 
     var hasExited: Bool { self.exit != nil }
 

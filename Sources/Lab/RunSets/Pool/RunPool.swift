@@ -19,6 +19,8 @@ final class RunPool: RunExecutor {
     private(set) var isOutdated = false
     /// Sentences about the whole set.
     private(set) var notes: [String] = []
+    /// Receives the findings of a run that is still searching.
+    var onEarlyReport: (RunResult) -> Void = { _ in }
 
     private let options: RunSetOptions
     private let files: FileChangeMonitor
@@ -59,6 +61,9 @@ final class RunPool: RunExecutor {
             try self.startNextIfDue()
             self.progress.showStatus(running: self.running.map(\.request.key))
             self.wait()
+            for result in self.running.compactMap({ $0.takeEarlyReport() }) {
+                self.onEarlyReport(result)
+            }
             while let index = self.running.firstIndex(where: \.hasExited) {
                 let run = self.running.remove(at: index)
                 guard !self.isInterrupted, self.checkFiles(after: run), let result = self.judge(run)
@@ -74,6 +79,9 @@ final class RunPool: RunExecutor {
                 ?? RunResult(key: $0.key, directory: directory, problem: self.stopReason)
         }
     }
+
+    /// Starts no more runs, and gives `reason` to those that have no result.
+    func stop(because reason: String) { self.stopReason = reason }
 
     // MARK: Processes
 
@@ -153,10 +161,11 @@ final class RunPool: RunExecutor {
         result.notes = self.attempts[result.key]?.notes ?? []
         result.hadNeighbors = run.peakJobs > 1
         guard run.hasExitedNormally else { return result }
-        guard result.hadNeighbors else {
-            if result.report == nil { self.failsAlone = true }
-            return result
+        if result.report == nil, self.failsAlone || !result.hadNeighbors {
+            // The notes of earlier attempts blame the other runs.
+            (self.failsAlone, result.notes) = (true, [])
         }
+        guard result.hadNeighbors else { return result }
         let disturbance = RunDisturbance(report: result.report, output: run.lastOutput)
         if disturbance.hasPortConflict {
             self.jobs = 1

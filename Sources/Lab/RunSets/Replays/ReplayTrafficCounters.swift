@@ -119,8 +119,8 @@ struct ReplayTrafficCounters {
                         time - min(time, firstApplied[record.timestamp] ?? time)
                     )
                 }
-            case .row, .responseDropped, .abandoned, .table, .disassociate, .delivery, .final,
-                .settled, .fault, .heal, .note:
+            case .row, .responseDropped, .abandoned, .table, .disassociate, .replicaDeletion,
+                .regions, .delivery, .final, .settled, .fault, .heal, .note:
                 break
             }
         }

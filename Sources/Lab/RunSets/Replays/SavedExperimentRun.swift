@@ -95,6 +95,7 @@ enum ExperimentReportConverter {
         [
             "title": .string(report.title), "state": .string(report.verdict.rawValue),
             "faultAt": faultAt ?? .null, "isServed": .null, "waiting": .null,
+            "goodput": JSONValue(encoding: report.load?.goodputChart),
             "steps": .array(
                 self.steps(of: report).map { at, text in
                     ["at": .integer(at / 1_000), "text": .string(text)]

@@ -11,7 +11,7 @@ public enum RunSetFiles {
         try self.write(report.json.prettyPrinted() + "\n", to: directory + "/report.json")
         try self.write(page.html, to: directory + "/report.html")
         try self.write(JUnitSuite(report).xml, to: directory + "/junit.xml")
-        guard report.kind != .random else { return }
+        guard !report.kind.isSearch else { return }
         try self.write(report.baselineText, to: directory + "/baseline.json")
     }
 

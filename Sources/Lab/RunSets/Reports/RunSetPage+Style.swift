@@ -23,7 +23,11 @@ extension RunSetPage {
         h1 { margin: 2px 0 8px; font-size: clamp(20px, 2.4vw, 27px); line-height: 1.25;
           letter-spacing: -.02em; }
         h2 { margin: 28px 0 6px; font-size: 17px; }
-        h1, b, figcaption { font-weight: 600; }
+        h3 { margin: 2px 0; font-size: 16px; }
+        ul { margin: 0; padding-left: 20px; }
+        li { margin-bottom: 4px; overflow-wrap: anywhere; }
+        h2 + .results { margin-top: 0; }
+        h1, h3, b, figcaption { font-weight: 600; }
         h1, p { color: var(--ink); }
         h1, p, code, tbody th, .bars { overflow-wrap: anywhere; }
         p { margin: 0 0 4px; }
@@ -42,7 +46,7 @@ extension RunSetPage {
           vertical-align: top; }
         thead th { color: var(--soft); font-size: 13px; font-weight: 500; }
         tbody th { min-width: 10em; font-weight: 600; }
-        td b, .number { white-space: nowrap; }
+        td b, td small, .number { white-space: nowrap; }
         .number { text-align: right; }
         .cause { padding: 0 0 10px; }
         .cause div { max-width: calc(100vw - 32px); padding: 6px 12px; border-left: 3px solid;
@@ -55,5 +59,15 @@ extension RunSetPage {
         .bar { display: flex; height: 16px; border-left: 1px solid var(--soft); }
         .bar i { background: currentColor; print-color-adjust: exact; }
         .bar i + i { opacity: .4; }
+        @media print {
+          body { font-size: 10pt; line-height: 1.35; }
+          main { padding: 0; }
+          h2 { margin-top: 16px; break-after: avoid; }
+          .cause, li, tbody { break-inside: avoid; }
+          .results { overflow: visible; }
+          th, td { padding: 2px 10px 2px 0; }
+          small, thead th { font-size: 8pt; }
+          a, .runs th small { display: none; }
+        }
         """
 }

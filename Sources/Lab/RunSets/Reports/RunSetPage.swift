@@ -8,12 +8,13 @@ struct RunSetPage {
     /// Returns the path of a run's own page, if it has one.
     let link: (RunSummary) -> String?
 
-    private func escape(_ text: String) -> String { TextEscaper.escapeForXML(text) }
+    func escape(_ text: String) -> String { TextEscaper.escapeForXML(text) }
 
     var html: String {
         let title = self.escape(self.report.title)
         let verdict = self.report.baseline?.verdict ?? self.report.verdict
         let reason = self.report.baseline?.headline ?? self.report.reason
+        let signOff = self.report.signOff.map(self.render)
         return """
             <!doctype html>
             <html lang="en">
@@ -31,14 +32,15 @@ struct RunSetPage {
             <h1>\(self.label(verdict)): \(self.escape(reason))</h1>
             <code>\(self.escape(self.report.command))</code>
             </header>
-            \(self.comparison)\(self.ranking)
-            <section class="results" tabindex="0" aria-label="Results"><table>
-            <thead><tr><th>\(self.report.kind == .vary ? "Setting" : "Scenario")</th>
+            \(self.comparison)\(signOff ?? self.ranking)
+            <section class="results runs" tabindex="0" aria-label="Results"><table>
+            <thead><tr><th>\(self.report.kind.variesSettings ? "Setting" : "Scenario")</th>
             <th>Verdict</th><th class="number">RTO</th><th class="number">RPO</th>
             <th class="number">Lost writes</th><th class="number">Failed calls</th>
             <th>Served</th><th>Wrote</th><th>Audit</th><th>Runs</th></tr></thead>
             \(self.report.rows.map(self.render).joined())</table></section>
-            \(self.causes)\(self.notices)\(self.paragraphs(self.report.tableNotes))
+            \(signOff == nil ? self.causes + self.warnings + self.assumptions : "")\
+            \(self.paragraphs(self.report.tableNotes))
             <small>RTO is the longest time without service. RPO is the age of the oldest write that
             was not replicated when its region failed. The audit is the verify command.</small>
             </main></body>
@@ -47,11 +49,11 @@ struct RunSetPage {
             """
     }
 
-    private func label(_ verdict: RunVerdict) -> String {
+    func label(_ verdict: RunVerdict) -> String {
         "<b class=\"\(verdict.rawValue)\">\(verdict.label)</b>"
     }
 
-    private func paragraphs(_ texts: [String]) -> String {
+    func paragraphs(_ texts: [String]) -> String {
         texts.map { "<p>\(self.escape($0))</p>\n" }.joined()
     }
 
@@ -65,11 +67,14 @@ struct RunSetPage {
             + "\(self.escape(self.report.reason))</p>\n"
     }
 
-    private var notices: String {
+    var warnings: String {
         self.report.warnings.map {
             "<p><b class=\"undecided\">Warning:</b> \(self.escape($0))</p>\n"
         }.joined()
-            + self.paragraphs(self.report.assumptions.map { "Assumed: " + $0 })
+    }
+
+    private var assumptions: String {
+        self.paragraphs(self.report.assumptions.map { "Assumed: " + $0 })
     }
 
     private var causes: String {
@@ -100,7 +105,8 @@ struct RunSetPage {
             <small>\(self.escape(title))</small></th>
             <td>\(self.label(row.verdict))</td>
             \(metrics.joined())<td class="number">\(row.failedCallsText)</td>\(regions.joined())
-            <td>\(row.audit.map(self.label) ?? "–")</td><td>\(self.links(of: row))</td></tr></tbody>
+            <td>\(row.audit.map(self.label) ?? "–")</td>
+            <td>\(self.links(of: row))</td></tr></tbody>
 
             """
     }

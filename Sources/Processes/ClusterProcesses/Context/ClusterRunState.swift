@@ -3,6 +3,8 @@ public import CommandKit
 /// Whether the cluster is starting, serving or stopping, and why it failed.
 @MainLoop public final class ClusterRunState {
     public var phase = ClusterState.Phase.starting
+    /// Whether the cluster serves, but lacks its project's data; clients then see it as starting.
+    public var isSettingUp = false
     public var failure: String?
     /// Why the history has no final states, once it has ended.
     public var historyGap: String?

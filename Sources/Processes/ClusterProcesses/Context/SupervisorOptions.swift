@@ -36,6 +36,8 @@ public struct SupervisorOptions: Sendable {
     public var localArguments: [String] = []
     /// Whether a node that crashes is restarted instead of staying down.
     public var restartsNodes = false
+    /// Whether the supervisor measures outages; an experiment measures its own.
+    public var measuresOutages = true
     /// How long a process has to exit before it is killed.
     public var graceMilliseconds: UInt64 = 5_000
     public var readyMilliseconds: UInt64 = 60_000

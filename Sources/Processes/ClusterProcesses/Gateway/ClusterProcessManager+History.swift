@@ -21,13 +21,17 @@ extension ClusterProcessManager {
         faultID: String? = nil,
         injected: JSONValue? = nil
     ) async {
-        guard self.cluster.options.recording != nil else { return }
         let at = time ?? self.cluster.loop.now
         let annotation = GatewayAPI.AnnotateHistoryRequest {
             ($0.type, $0.text, $0.at) = (type, text, at)
             $0.faultId = faultID
             $0.injected = injected
         }
+        await self.addToHistory(annotation)
+    }
+
+    func addToHistory(_ annotation: GatewayAPI.AnnotateHistoryRequest) async {
+        guard self.cluster.options.recording != nil else { return }
         // A request that timed out may still be recorded, so it waits long and is not repeated.
         _ = await self.gateway.waitUntilServing(
             withinMilliseconds: self.cluster.isStopping ? 0 : 2_000
@@ -42,7 +46,7 @@ extension ClusterProcessManager {
         if case .failure(let error) = await self.cluster.http.send(request) {
             self.cluster.logEvent(
                 self.cluster.style.yellow("warning: ")
-                    + "could not record \"\(text)\" in the history: \(error)"
+                    + "could not record \"\(annotation.text)\" in the history: \(error)"
             )
         }
     }

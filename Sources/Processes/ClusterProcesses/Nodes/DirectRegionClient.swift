@@ -1,4 +1,6 @@
 public import CommandKit
+import ControlAPI
+import EventLoop
 public import JSON
 
 /// Sends table requests directly to a region's nodes, bypassing endpoint faults and the history.
@@ -36,6 +38,8 @@ public import JSON
     }
 
     /// Creates or deletes a replica, and returns the error if a retry would not help.
+    ///
+    /// The history records the change, because its checks depend on which regions have the table.
     public func updateReplica(
         of table: String,
         action: String,
@@ -50,7 +54,16 @@ public import JSON
             update = CreateReplicaActionBuilder.makeCreateAction(in: region, of: description)
         }
         let body: JSONValue = ["TableName": .string(table), "ReplicaUpdates": [update]]
+        let annotation = GatewayAPI.AnnotateHistoryRequest {
+            ($0.text, $0.at) = ("\(action) replica of \(table) in \(region)", self.cluster.loop.now)
+            $0.replica = .init {
+                ($0.table, $0.region) = (table, region)
+                $0.source = action == "Create" ? other : nil
+            }
+        }
         let response = await self.sendRequest("UpdateTable", body: body, in: other)
+        // A request without a response may have been accepted, and is then not repeated.
+        if response?.errorName == nil { await self.processes.addToHistory(annotation) }
         guard response?.errorName == "ValidationException" else { return nil }
         return response?.errorMessage ?? "the request was rejected."
     }

@@ -14,29 +14,26 @@ import OperatingSystem
 /// A write that certainly had no effect fails. One that gets a server error, or whose response is
 /// lost, stays indeterminate. A node's response is recorded even if the client has disconnected.
 public final class HistoryRecorder {
-    private let loop: EventLoop
+    let loop: EventLoop
     let file: AppendOnlyFile
     let schemas: KeySchemaCache
     private let bodies: WriteBodyLog
     private let responses = ResponseOutcomeReader()
-    private let ranks: [String: RegionRank]
-    private var names: HistoryStringTable
+    var names: HistoryStringTable
     private var writer: HistoryWriter
     private var unnamed: WriteIDsByVersion
     private var outdatedNames = OutdatedWriteNames()
-    private var nextID: UInt64
+    private(set) var nextID: UInt64
     /// The number of events since `names` was last reset.
     private var namedCount = 0
     /// Tables that were deleted and not made again.
-    private var deletedTables: Set<RegionalTable> = []
+    var deletedTables: Set<RegionalTable> = []
     private var hasWarnedOfReuse = false
 
     /// The number of events after which `names` is reset; written lines never refer back to it.
     private static let namedMax = 4_096
-    /// The most deleted tables to remember.
-    private static let deletedMax = 10_000
 
-    private struct RegionalTable: Hashable {
+    struct RegionalTable: Hashable {
         var table: String
         var region: String
     }
@@ -50,9 +47,6 @@ public final class HistoryRecorder {
         self.bodies = WriteBodyLog(history: settings.file)
         self.schemas = KeySchemaCache(on: loop)
         self.names = HistoryStringTable(regions: settings.regions)
-        self.ranks = Dictionary(
-            uniqueKeysWithValues: settings.regions.enumerated().map { ($1, RegionRank($0)) }
-        )
         self.writer = HistoryWriter(
             header: HistoryHeader(
                 host: .gateway,
@@ -67,7 +61,21 @@ public final class HistoryRecorder {
         }
         // An existing file already has its header.
         if self.file.isEmpty { self.writeBufferedLines() } else { _ = self.writer.takeBytes() }
+        if former.hasOutdatedHeader {
+            self.appendEvent(.regions(RegionListChange(settings.regions, time: loop.now)))
+        }
         self.file.flush()
+    }
+
+    /// Records the regions by rank if one was added or removed.
+    func updateRegions(_ regions: [String]) {
+        guard regions != self.names.regions else { return }
+        self.names.regions = regions
+        self.appendEvent(.regions(RegionListChange(regions, time: self.loop.now)))
+    }
+
+    func rank(of region: String) -> RegionRank? {
+        self.names.regions.firstIndex(of: region).map { RegionRank($0) }
     }
 
     /// Passes a turn's lines to the kernel, before the turn's other output is sent.
@@ -120,7 +128,7 @@ public final class HistoryRecorder {
         table: String,
         error: String
     ) {
-        guard let rank = self.ranks[request.regionName] else { return }
+        guard let rank = self.rank(of: request.regionName) else { return }
         let id = self.nextID
         self.nextID += 1
         request.connection = request.connection ?? UInt32(truncatingIfNeeded: id)
@@ -143,7 +151,7 @@ public final class HistoryRecorder {
         request: RequestAwaitingRecording
     ) -> RecordedRequest? {
         let region = request.regionName
-        guard let rank = self.ranks[region] else { return nil }
+        guard let rank = self.rank(of: region) else { return nil }
         let firstID = self.nextID
         if let record = self.beginTableOperation(operation, in: region) { return record }
         // This number is unique even across gateway restarts.
@@ -215,41 +223,6 @@ public final class HistoryRecorder {
         }
     }
 
-    /// Starts the record of a request that creates, deletes or disassociates a table; nil for any
-    /// other.
-    private func beginTableOperation(_ operation: Operation, in region: String) -> RecordedRequest?
-    {
-        if case .table(.delete(let table)) = operation {
-            let request = RecordedRequest(self, [], self.nextID, region)
-            request.deletion = table
-            return request
-        }
-        if case .table(.update(let update)) = operation, case .start = update.disassociation {
-            let request = RecordedRequest(self, [], self.nextID, region)
-            request.disassociation = (update.table, self.loop.now)
-            return request
-        }
-        let creations = RecordedTableCreation.findCreations(in: operation, region: region)
-        return creations.isEmpty ? nil : self.beginTableCreations(creations, in: region)
-    }
-
-    private func beginTableCreations(_ creations: [RecordedTableCreation], in region: String)
-        -> RecordedRequest
-    {
-        let request = RecordedRequest(self, [], self.nextID, region)
-        // After a deletion, all further operations belong to the next table of that name, even if
-        // the response to its creation is lost.
-        request.creations = creations.filter { creation in
-            let location = RegionalTable(table: creation.table, region: creation.region)
-            guard creation.origin == nil, self.deletedTables.remove(location) != nil else {
-                return true
-            }
-            self.recordTableCreation(creation)
-            return false
-        }
-        return request
-    }
-
     // MARK: Responses
 
     /// Records the outcomes in a node's response.
@@ -267,7 +240,13 @@ public final class HistoryRecorder {
         }
         if response.status == 200 {
             for creation in request.creations { self.recordTableCreation(creation) }
-            if let table = request.deletion { self.markTableDeleted(of: table, in: request.region) }
+            for (table, region, time) in request.replicaDeletions {
+                self.recordReplicaDeletion(of: table, in: region, at: time)
+            }
+            if let table = request.deletion {
+                let body = try? JSONValue(parsing: bytes, in: response.body)
+                self.recordTableDeletion(of: table, in: request.region, response: body)
+            }
         } else if response.status >= 500 {
             self.recordReplicaCreations(request.creations)
         }
@@ -432,49 +411,6 @@ public final class HistoryRecorder {
         }
     }
 
-    private func markTableDeleted(of table: String, in region: String) {
-        if self.deletedTables.count >= Self.deletedMax { self.deletedTables.removeAll() }
-        self.deletedTables.insert(RegionalTable(table: table, region: region))
-    }
-
-    /// Records the replicas among table creations whose outcome is unknown.
-    ///
-    /// This is safe: a replica that was not created holds no item that could be attributed to
-    /// another table.
-    private func recordReplicaCreations(_ creations: [RecordedTableCreation]) {
-        for creation in creations where creation.origin != nil {
-            self.recordTableCreation(creation)
-        }
-    }
-
-    private func recordReplicaDetachment(_ request: RecordedRequest) {
-        guard let (table, time) = request.disassociation, let region = self.ranks[request.region]
-        else { return }
-        self.appendEvent(
-            .disassociate(.init(self.names.internTable(table), in: region, time: time))
-        )
-    }
-
-    private func recordTableCreation(_ creation: RecordedTableCreation) {
-        guard let region = self.ranks[creation.region] else { return }
-        // The name is taken again, so a later CreateTable in that region is rejected.
-        self.deletedTables.remove(RegionalTable(table: creation.table, region: creation.region))
-        // Since the request began, a lagging node may have returned the previous table's schema.
-        self.schemas.invalidate(creation.table, in: creation.region)
-        self.appendEvent(
-            .table(
-                TableCreationEvent(
-                    self.names.internTable(creation.table),
-                    in: region,
-                    from: creation.origin.flatMap { self.ranks[$0] },
-                    isPreloaded: creation.isLoaded,
-                    isStrong: creation.isStrong,
-                    time: self.loop.now
-                )
-            )
-        )
-    }
-
     // MARK: Names
 
     /// Returns a write's name, or nil for a read.
@@ -524,8 +460,12 @@ public final class HistoryRecorder {
 
     // MARK: Lines
 
-    /// Adds a fault, heal or note line to the history; returns false for an unknown kind.
+    /// Adds a fault, heal, note or replica change to the history; false for an unknown kind.
     func annotateHistory(_ request: GatewayAPI.AnnotateHistoryRequest) -> Bool {
+        if let change = request.replica {
+            self.recordReplicaChange(change, at: request.at ?? self.loop.now)
+            return true
+        }
         var annotation = HistoryAnnotation(
             self.names.internString(request.text),
             time: request.at ?? self.loop.now
@@ -553,7 +493,7 @@ public final class HistoryRecorder {
         self.appendEvent(.fault(HistoryAnnotation(text, time: self.loop.now, isHit: true)))
     }
 
-    private func appendEvent(_ event: HistoryEvent) {
+    func appendEvent(_ event: HistoryEvent) {
         self.writer.appendEvent(event, names: self.names)
         self.writeBufferedLines()
         self.namedCount += 1

@@ -8,6 +8,8 @@ import History
 struct HistoryResumeState {
     private(set) var lastID: UInt64 = 0
     private(set) var unnamed = WriteIDsByVersion()
+    /// Whether a region was added or removed after the file's header was written.
+    private(set) var hasOutdatedHeader = false
     /// The unnamed writes whose completion has not been read.
     private var pendingWrites: [UInt64: InternedKey] = [:]
 
@@ -23,7 +25,7 @@ struct HistoryResumeState {
         var tail = try file.read(start..<max(start, size))[...]
         // The tail usually starts in the middle of a line.
         if start > headEnd { tail = tail.drop { $0 != UInt8(ascii: "\n") } }
-        var reader = HistoryReader()
+        var reader = HistoryReader.skippingLines()
         var events: [HistoryEvent] = []
         do throws(HistoryError) {
             try reader.parseChunk(Array(head[..<headEnd])) { (_, _) throws(HistoryError) in }
@@ -33,9 +35,12 @@ struct HistoryResumeState {
         } catch {
             throw Self.cannotResumeError(file, reason: error.description)
         }
-        guard reader.header.host == .gateway, reader.header.regions == regions else {
+        guard reader.header.host == .gateway,
+            HistoryRegions.merge(reader.header.regions, regions) == regions
+        else {
             throw Self.cannotResumeError(file, reason: "it belongs to another cluster")
         }
+        self.hasOutdatedHeader = reader.header.regions != regions
         for event in events { self.replayEvent(event, names: reader.names) }
         self.pendingWrites = [:]
     }
@@ -71,9 +76,8 @@ struct HistoryResumeState {
         case .pageRequest(let request): self.lastID = max(self.lastID, request.id)
         case .row(let row): self.lastID = max(self.lastID, row.id)
         case .page(let end): self.lastID = max(self.lastID, end.id)
-        case .responseDropped, .abandoned, .table, .disassociate, .apply, .delivery, .final,
-            .settled, .fault,
-            .heal, .note:
+        case .responseDropped, .abandoned, .table, .disassociate, .replicaDeletion, .regions,
+            .apply, .delivery, .final, .settled, .fault, .heal, .note:
             return
         }
     }

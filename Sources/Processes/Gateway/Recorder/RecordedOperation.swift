@@ -27,6 +27,8 @@ struct RecordedOperation: Equatable {
     /// The statement's position in its request.
     var slot = 0
     var details = RecordedWriteDetails()
+    /// The key as nodes store it.
+    var storedKey: [UInt8] = []
 
     /// The attribute by which workloads name their writes.
     static let writeAttribute = Array("w".utf8)
@@ -120,6 +122,7 @@ private struct RecordedOperationBuilder {
             return nil
         }
         var made = RecordedOperation(kind: kind, table: table, key: key.formatted(schema: schema))
+        made.storedKey = key.bytes
         if kind == .put {
             made.write = item[RecordedOperation.writeAttribute]?.string
                 .flatMap(RecordedOperation.parseWriteID)

@@ -17,6 +17,8 @@ final class RecordedRequest {
     var deletion: String?
     /// The table whose local replica it disassociates, and when the request arrived.
     var disassociation: (table: String, time: UInt64)?
+    /// The replicas that it deletes, and when the request arrived.
+    var replicaDeletions: [(table: String, region: String, time: UInt64)] = []
 
     init(
         _ recorder: HistoryRecorder,

@@ -75,6 +75,7 @@ extension RecordedOperation {
         }
         guard let item, let key = try? ItemKey(schema, from: item) else { return nil }
         self.key = key.formatted(schema: schema)
+        self.storedKey = key.bytes
     }
 }
 

@@ -129,14 +129,6 @@ import Topology
         let leaving = zip(now.regions, next.regions).filter {
             $0.state != $1.state && $1.state != .established
         }.map(\.0.name)
-        if self.cluster.options.recording != nil,
-            !leaving.isEmpty || next.regions.count > now.regions.count
-        {
-            self.addRejection(
-                "cannot add or remove regions while a history is being recorded",
-                remedy: "Restart the cluster without --record: atoll down; atoll up FILE"
-            )
-        }
         for region in leaving {
             for table in self.telemetry.replication.summary.tableNames(in: region) {
                 let client = self.processes.regionClient

@@ -13,6 +13,7 @@ struct RegionRebalanceProgress {
     /// The members of the ring after the change.
     private(set) var targetMembers: [RingMember] = []
     private(set) var expected: RingChangeImpact
+    private var replicasPerPartition: Int?
     /// Bytes received, by process ID, because each process counts from its own start.
     private var received: [Int32: UInt64] = [:]
 
@@ -36,6 +37,7 @@ struct RegionRebalanceProgress {
         let members = membership.ringMembers(of: self.region, in: [.joining, .member])
         guard !members.isEmpty else { return }
         self.targetMembers = members
+        self.replicasPerPartition = membership.replicaCount(in: self.region)
         self.expected = RingChangeImpact(
             self.initialReport.groups,
             from: self.ring,
@@ -72,6 +74,7 @@ struct RegionRebalanceProgress {
     var moves: TopologyChangeStatus.ReplicaMoveCounts {
         TopologyChangeStatus.ReplicaMoveCounts {
             ($0.region, $0.replicas) = (self.region, self.expected.replicas)
+            $0.replicasPerPartition = self.replicasPerPartition
             ($0.byRing, $0.ideal) = (self.expected.moves, self.expected.ideal)
             ($0.moved, $0.left, $0.bytes) = (self.moved, self.latestReport.movesLeft, self.bytes)
             $0.undone = max(0, self.latestReport.movesUndone - self.initialReport.movesUndone)

@@ -30,7 +30,7 @@ enum DetachedLauncher {
         }
         let text = (try? Files.read(directory.supervisorLog)) ?? []
         let output = String(decoding: text, as: UTF8.self)
-        guard let state else {
+        guard state != nil else {
             // A full disk prevents the child from logging its error.
             if output.isEmpty, !Files.write([0x0A], to: log) {
                 let path = directory.supervisorLog
@@ -39,12 +39,6 @@ enum DetachedLauncher {
             throw ClusterError.failedStart(output, log: directory.supervisorLog)
         }
         console.print(output)
-        console.print(
-            console.style.dim(
-                "  process \(state.pid) runs in the background; its log is "
-                    + "\(directory.supervisorLog)\n"
-            )
-        )
         return ExitCode.success
     }
 

@@ -2,6 +2,7 @@ import ClusterFiles
 import ClusterProcesses
 import ClusterReports
 import CommandKit
+import ControlAPI
 import EventLoop
 import FaultModel
 import Faults
@@ -11,10 +12,13 @@ import Topology
 import Tracing
 import UserText
 
-/// Prints the endpoints and round trips once the cluster serves.
+/// Prints the endpoints and settings once the cluster serves, in at most 12 lines.
+///
+/// Each topic has one line, whatever the cluster's size. Warnings precede the banner.
 @MainLoop struct StartupBanner {
     let faults: FaultController
     let remote: RemoteAPISettings?
+    let project: (any StartupProject)?
     private var telemetry: Telemetry { self.faults.telemetry }
     private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
@@ -30,118 +34,102 @@ import UserText
         var isAsConfigured: Bool
     }
 
-    /// States the two settings that a resumed cluster may have from an earlier start's options.
-    private func printLagAndCapacity() {
+    /// The number of regions or tables whose names fit one line of a terminal.
+    private static let listedMax = 3
+
+    /// The two settings that a resumed cluster may have from an earlier start's options.
+    private var lagAndCapacity: String {
         let topology = self.cluster.topology
-        if topology.regions.count > 1 {
-            self.cluster.logLine("  replication lag: \(topology.replication.summary)")
-        }
-        self.cluster.logLine("  capacity: \(CapacitySetting(topology.tables.capacity).summary)")
+        let lag =
+            topology.regions.count > 1 ? "replication lag: \(topology.replication.name); " : ""
+        return lag + "capacity: \(CapacitySetting(topology.tables.capacity).summary)"
     }
 
-    /// Prints who can connect, unless the cluster is on loopback with security off.
-    private func printAccessSummary() {
+    private var modes: [String] {
+        let topology = self.cluster.topology
+        let home = topology.region(topology.defaultRegion).name
+        return [
+            topology.tables.isImmediate ? "immediate: no table waiters or stale reads" : nil,
+            topology.servesAnyRegion ? "\(home) serves all other region names" : nil,
+            self.cluster.options.traces.map {
+                "sending \($0.shareText) of traces to \($0.address)"
+            },
+        ].compactMap { $0 }
+    }
+
+    private var security: String? {
         let security = self.cluster.topology.security
-        if !security.isOff { self.cluster.logLine("  security: \(security.text)") }
-        if let authority = self.caCertificatePath {
-            self.cluster.logLine("  trust its certificate: --cacert \(authority)")
-        }
+        guard !security.isOff else { return nil }
+        let path = self.cluster.directory.certificates + "/ca.pem"
+        guard security.tls != .off, Files.exists(path) else { return security.text }
+        return security.text + "; trust it with --cacert \(TextEscaper.quoteForShell(path))"
+    }
+
+    /// Warns of the ports that other machines can reach.
+    private func printAccessWarnings() {
         if let remote = self.remote {
             self.cluster.logLine(
                 self.cluster.style.yellow(
-                    "  HTTP API on \(remote.address.text):\(self.cluster.ports.control): "
+                    "HTTP API on \(remote.address.text):\(self.cluster.ports.control): "
                 )
                     + "not encrypted; callers need the token in \(remote.tokenSource)"
             )
         }
-        if self.remote != nil, ContainerEnvironment.isActive {
-            let port = self.cluster.ports.control
-            self.cluster.logLine("  the dashboard's link needs port \(port) to be published")
-        }
         guard !self.cluster.options.address.isLoopback else { return }
+        let security = self.cluster.topology.security
         let isClear = security.tls != .required
         self.cluster.logLine(
-            self.cluster.style.yellow("  listening on \(self.cluster.options.address.text): ")
+            self.cluster.style.yellow("listening on \(self.cluster.options.address.text): ")
                 + (security.signatures == .checked
                     ? "any client with an access key can connect"
                         + (isClear ? ", even without TLS" : "")
-                    : "any client that can reach these ports can read and write everything;\n  no "
-                        + "credentials are checked")
+                    : "any client that can reach these ports can read and write everything")
         )
-    }
-
-    /// The quoted path of the CA certificate for the endpoints, if the cluster has it.
-    private var caCertificatePath: String? {
-        let path = self.cluster.directory.certificates + "/ca.pem"
-        return self.cluster.topology.security.tls != .off && Files.exists(path)
-            ? TextEscaper.quoteForShell(path) : nil
-    }
-
-    private var credentialsLine: String {
-        let keys =
-            self.cluster.topology.security.signatures == .checked
-            ? "eval \"$(atoll key env --cluster \(self.cluster.options.cluster))\""
-            : "export AWS_ACCESS_KEY_ID=local AWS_SECRET_ACCESS_KEY=local"
-        return (self.caCertificatePath.map { "export AWS_CA_BUNDLE=\($0)\n        " } ?? "") + keys
     }
 
     private var dashboardLink: String {
         let port = self.cluster.ports.control
+        let isInContainer = self.remote != nil && ContainerEnvironment.isActive
+        let note = isInContainer ? "publish port \(port)" : "Prometheus: /metrics"
         guard self.remote?.linkWithToken(port: port) != nil else {
-            return "http://127.0.0.1:\(port)"
+            return "http://127.0.0.1:\(port)  (\(note))"
         }
-        let flag = ClusterDirectory.clusterCommandLineFlag(for: self.cluster.options.cluster)
-        let place = ContainerEnvironment.isActive ? " in the container" : ""
-        return "for its link, run\(place): atoll status --link\(flag)"
+        let place = isInContainer ? " in the container" : ""
+        return "for its link, run\(place): atoll status --link\(self.clusterOption)  (\(note))"
+    }
+
+    private var clusterOption: String {
+        ClusterDirectory.clusterCommandLineFlag(for: self.cluster.options.cluster)
     }
 
     func printBanner() async {
         let trips = await self.measureRoundTrips()
-        self.cluster.logLine(self.endpointTable)
-        if let hosts = self.processes.hosts?.hostStatuses(of: self.processes.nodes) {
-            self.cluster.logLine(
-                String(HostStatusView(hosts, self.cluster.style).render(indent: 2).dropLast())
-            )
+        let routing = await self.processes.routes.fetchRouting().map {
+            "global endpoint http://127.0.0.1:\($0.proxyPort), \($0.policy); "
+                + "DNS on port \($0.dnsPort)"
         }
-        let dax = DaxStatusView(
-            clusters: self.processes.dax.clusters.map(\.status),
-            style: self.cluster.style
-        ).endpoints
-        if !dax.isEmpty { self.cluster.logLine(String(dax.dropLast())) }
-        if let status = await self.processes.routes.fetchRouting() {
-            let endpoints = GlobalEndpointView(status, self.cluster.style).endpoints
-            for line in endpoints.split(separator: "\n") { self.cluster.logLine("  " + line) }
-        }
-        self.printAccessSummary()
-        for line in self.cluster.topology.modeLines { self.cluster.logLine("  " + line) }
-        if !trips.isEmpty { self.cluster.logLine(self.formatRoundTrips(trips)) }
-        if let traces = self.cluster.options.traces {
-            self.cluster.logLine(
-                "  sending traces to \(traces.address): sampling \(traces.shareText) of requests, "
-                    + "unless the client sets the sampling flag"
-            )
-        }
-        self.printLagAndCapacity()
-        let home = self.cluster.topology.region(self.cluster.topology.defaultRegion).name
-        let serving = self.processes.nodes.filter { $0.condition == .ready }.map(\.region)
-        let endpoint = "\(self.cluster.scheme)://127.0.0.1:\(self.cluster.ports.gateway)"
-        let region = serving.contains(home) ? home : serving.first ?? home
-        self.cluster.logLine(
-            """
-              dashboard  \(self.dashboardLink)  (Prometheus: /metrics)
-              try:  export AWS_ENDPOINT_URL_DYNAMODB=\(endpoint)
-                    export AWS_ENDPOINT_URL_DYNAMODB_STREAMS=$AWS_ENDPOINT_URL_DYNAMODB
-                    export AWS_ENDPOINT_URL_LAMBDA=$AWS_ENDPOINT_URL_DYNAMODB
-                    export AWS_ENDPOINT_URL_CLOUDWATCH=$AWS_ENDPOINT_URL_DYNAMODB
-                    export AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING=$AWS_ENDPOINT_URL_DYNAMODB
-                    export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB
-                    export AWS_ENDPOINT_URL_DAX=$AWS_ENDPOINT_URL_DYNAMODB
-                    export AWS_ENDPOINT_URL_KMS=$AWS_ENDPOINT_URL_DYNAMODB
-                    \(self.credentialsLine)
-                    aws dynamodb list-tables --region \(region)
-            """
-        )
+        self.printAccessWarnings()
         await self.printNewRegionHints()
+        let tables = (try? self.project?.readTableNames(for: self.cluster.topology)) ?? []
+        let gateway = "\(self.cluster.scheme)://127.0.0.1:\(self.cluster.ports.gateway)"
+        let rows: [(label: String, text: String?)] = [
+            ("endpoint", "\(gateway)  (all regions)"),
+            ("regions", self.regionSummary),
+            ("routing", routing),
+            ("DAX", self.daxSummary),
+            ("network", self.formatRoundTrips(trips)),
+            ("settings", self.lagAndCapacity),
+            ("mode", self.modes.joined(separator: "; ")),
+            ("security", self.security),
+            ("tables", NameListFormatter.format(tables, max: Self.listedMax)),
+            ("dashboard", self.dashboardLink),
+            ("connect", "eval \"$(atoll env\(self.clusterOption))\""),
+        ]
+        let width = rows.map(\.label.count).max() ?? 0
+        for case (let label, let text?) in rows where !text.isEmpty {
+            let gap = String(repeating: " ", count: width - label.count)
+            self.cluster.logLine("  \(self.cluster.style.dim(label))\(gap)  \(text)")
+        }
         self.printReadyLine()
     }
 
@@ -153,7 +141,8 @@ import UserText
                 self.cluster.style.dim("  attached after \(elapsed); \(end)")
             )
         }
-        let contents = self.cluster.options.startupPlan.startsFresh ? ", empty" : ""
+        let isEmpty = self.cluster.options.startupPlan.startsFresh && self.project == nil
+        let contents = isEmpty ? ", empty" : ""
         let damaged = self.processes.nodes.filter(\.hasCorruptData).map(\.name)
         let missing =
             damaged.isEmpty
@@ -169,19 +158,16 @@ import UserText
 
     /// The command or key that stops this cluster.
     private var stopCommand: String {
-        self.cluster.options.start.isDetached
-            ? "atoll down"
-                + ClusterDirectory.clusterCommandLineFlag(for: self.cluster.options.cluster)
-            : "Ctrl-C"
+        self.cluster.options.start.isDetached ? "atoll down" + self.clusterOption : "Ctrl-C"
     }
 
     /// Prints how to add a table replica to each new, empty region.
     private func printNewRegionHints() async {
-        let served = self.cluster.membershipRecord.regions.filter { !$0.awaitedTables.isEmpty }.map(
-            \.name
-        )
-        let joining = self.cluster.options.startupPlan.joining.filter { !served.contains($0) }
-        guard !joining.isEmpty else { return }
+        let plan = self.cluster.options.startupPlan
+        let served = plan.membership.regions.filter { !$0.awaitedTables.isEmpty }.map(\.name)
+        let joining = plan.joining.filter { !served.contains($0) }
+        // A project's tables get their replicas without the user's help.
+        guard !joining.isEmpty, self.project == nil else { return }
         await self.telemetry.replication.poll()
         let regions = self.cluster.regionNames.filter {
             !self.cluster.options.startupPlan.joining.contains($0)
@@ -196,42 +182,39 @@ import UserText
                 }
             )
         }.first { !$0.1.isEmpty }
-        for region in joining {
-            self.cluster.logLine(
-                "  \(region) is new and has no tables yet; to add a replica:\n        "
-                    + AddReplicaCommandHint.awsCommandLine(
-                        to: region,
-                        from: donor?.0 ?? regions[0],
-                        table: donor?.1.first ?? "TABLE"
-                    )
-            )
-        }
+        self.cluster.logLine(
+            NameListFormatter.format(joining, max: Self.listedMax)
+                + (joining.count == 1 ? " is new and has" : " are new and have")
+                + " no tables yet; to add a replica:\n  "
+                + AddReplicaCommandHint.awsCommandLine(
+                    to: joining[0],
+                    from: donor?.0 ?? regions[0],
+                    table: donor?.1.first ?? "TABLE"
+                )
+        )
     }
 
-    private var endpointTable: String {
-        func formatReadyNodeCount(_ nodes: [NodeProcess]) -> TableCell {
-            let ready = nodes.count { $0.condition == .ready }
-            return ready == nodes.count
-                ? .number("\(ready)") : .warningNumber("\(ready) of \(nodes.count)")
+    /// The first regions with the ports of their own endpoints, and the numbers of nodes and hosts.
+    private var regionSummary: String {
+        let regions = self.cluster.topology.presentRegions.map {
+            "\($0.name) :\(self.cluster.ports.regions[Int($0.id.rank)])"
         }
-        var table = ReportTable(indent: 2, headings: ["region", "endpoint", "nodes", "zones"])
-        table.addRow([
-            .plain("any (from signature)"),
-            .plain("\(self.cluster.scheme)://127.0.0.1:\(self.cluster.ports.gateway)"),
-            formatReadyNodeCount(self.processes.members), .plain(""),
-        ])
-        for region in self.cluster.topology.presentRegions {
-            table.addRow([
-                .plain(region.name),
-                .plain(
-                    "\(self.cluster.scheme)://127.0.0.1:"
-                        + "\(self.cluster.ports.regions[Int(region.id.rank)])"
-                ),
-                formatReadyNodeCount(self.processes.members.filter { $0.region == region.name }),
-                .plain(region.zones.joined(separator: " ")),
-            ])
-        }
-        return String(table.rendered(self.cluster.style).dropLast())
+        let rest = regions.count - Self.listedMax
+        let members = self.processes.members
+        let ready = members.count { $0.condition == .ready }
+        let nodes = DisplayFormat.pluralize(members.count, "node")
+        let hosts = self.processes.hosts?.hostStatuses(of: self.processes.nodes)
+        return regions.prefix(Self.listedMax).joined(separator: ", ")
+            + (rest > 0 ? " and \(rest) more; " : "; ")
+            + (ready == members.count ? nodes : self.cluster.style.yellow("\(ready) of \(nodes)"))
+            + (hosts.map { " on " + DisplayFormat.pluralize($0.count, "host") } ?? "")
+    }
+
+    private var daxSummary: String? {
+        let clusters = self.processes.dax.clusters.map(\.status)
+        guard let first = clusters.first else { return nil }
+        let rest = clusters.count > 1 ? "; \(clusters.count - 1) more: atoll status" : ""
+        return "\(first.url), or \(first.endpoint) for SDKs" + rest
     }
 
     private func firstRunningNode(in region: Int) -> Int {
@@ -279,20 +262,19 @@ import UserText
         }
     }
 
-    private func formatRoundTrips(_ trips: [RoundTrip]) -> String {
+    /// Summarizes the round trips, and shows the first that is not as configured.
+    private func formatRoundTrips(_ trips: [RoundTrip]) -> String? {
+        guard let first = trips.first else { return nil }
         let wrong = trips.filter { !$0.isAsConfigured }
-        guard trips.count <= 10 else {
-            // Too many pairs to list; `atoll topology show` has the configured values.
-            let list = wrong.map {
-                "\n  " + self.cluster.style.red("✗ ") + self.formatRoundTrip($0)
-            }
-            return "  round trips measured: \(trips.count - wrong.count) of \(trips.count) pairs "
-                + "as configured" + list.joined()
+        let example = wrong.first.map { self.cluster.style.red("✗ ") + self.formatRoundTrip($0) }
+        guard trips.count > 1 else {
+            return "round trips measured: " + (example ?? self.formatRoundTrip(first))
         }
-        let lines = trips.map { trip in
-            (trip.isAsConfigured ? "" : self.cluster.style.red("✗ ")) + self.formatRoundTrip(trip)
-        }
-        return "  round trips measured: " + lines.joined(separator: "\n                        ")
+        let times = trips.compactMap(\.measured)
+        let range = [times.min(), times.max()].compactMap { $0.map(DisplayFormat.milliseconds) }
+        return
+            "round trips measured: \(trips.count - wrong.count) of \(trips.count) as configured, "
+            + (example ?? range.joined(separator: " to "))
     }
 
     private func formatRoundTrip(_ trip: RoundTrip) -> String {

@@ -5,8 +5,8 @@ import DNSFailover
 import EventLoop
 import ExperimentMetrics
 import History
-import JSON
 import LoadEngine
+import Overload
 import Primitives
 import Topology
 
@@ -14,51 +14,66 @@ import Topology
 @MainLoop final class GeneratedTraffic {
     private static let tick: Nanoseconds = .milliseconds(5)
     private static let checkIntervalMilliseconds: UInt64 = 500
-    /// The health checks from one look at the table's replicas to the next.
-    private static let checksPerRefresh = 4
 
     let workload: Workload
-    /// Whether the table uses multi-Region strong consistency.
-    let isStrong: Bool
-    /// The requests so far; ``OutageMonitor`` adds the nodes' records, and keeps it bounded.
-    var window: TrafficWindow
-    var onMove: (LoadClient.Move) -> Void = { _ in }
     private(set) var clients: [LoadClient] = []
-    /// The regions that have held the table while the traffic ran.
-    private(set) var replicas: [OutageSetting.Replica] = []
     /// Selects the keys of each region's clients.
     private var keyRangeNumbers: [String: Int] = [:]
     private var settings: SupervisorAPI.LoadGeneratorRequest
-    private let usesNewRegions: Bool
+    /// The regions that get clients while they hold the table; nil for all, also later ones.
+    private let homes: [String]?
+    /// The regions that hold the table, and are not leaving.
+    private var holders: [String]
+    /// The regions that got no replica at the start, and have had none since.
+    private var skippedRegions: Set<String>
+    private let outages: OutageMonitor
     private let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     private var timer: LoopTimer?
+    /// Nil if each request is sent once, and at once.
+    private let customers: GeneratedCustomers?
     /// Starts at the time of day, so that the writes of two runs have different numbers.
     private var nextWrite = LocalTimeFormat.now
     private var lastRouteEventAt: UInt64
 
-    /// `table` is the description from DescribeTable.
     init(
         _ workload: Workload,
         settings: SupervisorAPI.LoadGeneratorRequest,
-        table: JSONValue,
-        usesNewRegions: Bool,
+        homes: [String]?,
+        holders: [String],
+        outages: OutageMonitor,
         in processes: ClusterProcessManager
     ) {
-        let now = processes.cluster.loop.now
         self.workload = workload
-        self.isStrong = table["MultiRegionConsistency"]?.string == "STRONG"
-        self.window = TrafficWindow(start: now)
         self.settings = settings
-        self.usesNewRegions = usesNewRegions
+        self.homes = homes
+        self.holders = holders
+        self.skippedRegions = Set(processes.cluster.regionNames)
+        self.outages = outages
         self.processes = processes
-        self.lastRouteEventAt = now
-        let homes = settings.regions ?? []
-        let holders = homes + table.arrayMember("Replicas").compactMap { $0["RegionName"]?.string }
-        self.replicas = processes.cluster.topology.presentRegions
-            .filter { holders.contains($0.name) }.map { .init(region: $0.id.rank, since: 0) }
-        for name in homes { self.addClients(in: name) }
-        self.updateFallbacks()
+        self.lastRouteEventAt = processes.cluster.loop.now
+        self.customers = Self.makeCustomers(settings, in: processes.cluster)
+        self.updateClients()
+    }
+
+    private static func makeCustomers(
+        _ settings: SupervisorAPI.LoadGeneratorRequest,
+        in cluster: ClusterContext
+    ) -> GeneratedCustomers? {
+        guard settings.capacity != nil || settings.retries != nil else { return nil }
+        let regions = cluster.topology.regions.map(\.name)
+        var policy = CustomerPolicy()
+        policy.retries = .count(settings.retries ?? 0)
+        let shedAfter = settings.shedMs.map { Nanoseconds.milliseconds(UInt64($0)) }
+        for region in regions {
+            policy.limits[region] = settings.capacity.map {
+                .init(capacity: $0, shedAfter: shedAfter)
+            }
+        }
+        let customers =
+            GeneratedCustomers(policy, regions: regions, rate: settings.rate ?? 1, on: cluster.loop)
+        customers.keepsLog = false
+        return customers
     }
 
     var usesGlobalEndpoint: Bool {
@@ -96,38 +111,58 @@ import Topology
             turn = (turn + 1) % self.clients.count
             self.sendRequest(of: self.clients[turn], at: start)
         }
-        MainLoop.startTask { await self.repeatWhileRunning(everyChecks: 1, self.checkRegions) }
-        MainLoop.startTask {
-            await self.repeatWhileRunning(everyChecks: Self.checksPerRefresh, self.refreshReplicas)
-        }
+        MainLoop.startTask { await self.repeatWhileRunning(self.checkRegions) }
+        MainLoop.startTask { await self.repeatWhileRunning(self.extendOwnTable) }
     }
 
     func stop() async {
         self.timer.take()?.cancel()
+        self.customers?.stop()
         for clients in self.clients { await clients.drainAndClose() }
     }
 
-    private func repeatWhileRunning(everyChecks count: Int, _ work: @MainLoop () async -> Void)
-        async
-    {
+    private func repeatWhileRunning(_ work: @MainLoop () async -> Void) async {
         while self.timer != nil {
-            await work()
-            let pause = UInt64(count) * Self.checkIntervalMilliseconds
-            await self.cluster.loop.sleep(milliseconds: pause)
+            await self.cluster.loop.sleep(milliseconds: Self.checkIntervalMilliseconds)
+            if self.timer != nil { await work() }
         }
     }
 
+    private func rank(of region: String) -> Int {
+        self.cluster.topology.regions.lastIndex { $0.name == region } ?? 0
+    }
+
     private func sendRequest(of clients: LoadClient, at start: UInt64) {
-        let name = clients.target
-        let target = RegionRank(self.cluster.topology.regions.lastIndex { $0.name == name } ?? 0)
         self.nextWrite += 1
         let (isRead, body) = self.workload.makeRandomRequest(
             inRegion: self.keyRangeNumbers[clients.home] ?? 0,
             write: self.nextWrite
         )
-        let id = self.window.startRequest(at: start, in: target, write: isRead ? 0 : self.nextWrite)
+        if let customers = self.customers {
+            let (loop, count) = (self.cluster.loop, customers.log.servers.count)
+            var id = 0
+            let transport = GeneratedCustomers.Transport {
+                let rank = self.rank(of: clients.target)
+                id = self.outages.generated.startRequest(
+                    at: loop.now,
+                    in: RegionRank(rank),
+                    isRead: isRead
+                )
+                // A region that was added later shares the last queue.
+                return min(rank, count - 1)
+            } send: { start, _, done in
+                clients.send(body, isRead: isRead, start: start) {
+                    done(.init($0, response: $1, after: loop.now - start))
+                }
+            } record: { _, _, result in
+                self.outages.generated.finishRequest(id, outcome: .init(result), at: loop.now)
+            }
+            return customers.beginRequest(transport)
+        }
+        let target = RegionRank(self.rank(of: clients.target))
+        let id = self.outages.generated.startRequest(at: start, in: target, isRead: isRead)
         clients.send(body, isRead: isRead, start: self.cluster.loop.now) { outcome, _ in
-            self.window.finishRequest(id, outcome: outcome, at: self.cluster.loop.now)
+            self.outages.generated.finishRequest(id, outcome: outcome, at: self.cluster.loop.now)
         }
     }
 
@@ -154,21 +189,17 @@ import Topology
         )
         let lastNumber = self.clients.last.flatMap { self.keyRangeNumbers[$0.home] }
         self.keyRangeNumbers[region] = lastNumber.map { $0 + 1 } ?? 0
-        clients.onMove = { [weak self] in self?.onMove($0) }
+        clients.marksRequests = true
+        clients.onMove = self.outages.add
         self.clients.append(clients)
-    }
-
-    private var holders: [Topology.Region] {
-        self.replicas.filter { $0.until == nil }.map {
-            self.cluster.topology.regions[Int($0.region)]
-        }
     }
 
     private func updateFallbacks() {
         let topology = self.cluster.topology
         for clients in self.clients {
             guard let home = topology.region(named: clients.home)?.id else { continue }
-            let others = self.holders.filter { $0.id != home }.sorted {
+            let holders = self.holders.compactMap { topology.region(named: $0) }
+            let others = holders.filter { $0.id != home }.sorted {
                 topology.roundTripTime(from: home, to: $0.id)
                     < topology.roundTripTime(from: home, to: $1.id)
             }
@@ -178,6 +209,7 @@ import Topology
 
     /// Checks the regions that clients have left, or reads the global endpoint's choices.
     private func checkRegions() async {
+        self.followReplicas()
         for clients in self.clients { clients.checkAvoidedRegions(self.workload.makeHealthCheck) }
         guard self.usesGlobalEndpoint, let status = try? await self.processes.routes.routingStatus()
         else { return }
@@ -199,58 +231,46 @@ import Topology
     }
 
     /// Follows the replicas and regions that are added or removed while the traffic runs.
-    private func refreshReplicas() async {
-        guard let (source, table) = await self.describeTable(), self.timer != nil else { return }
-        let now = self.cluster.loop.now
-        var statuses = [source: "ACTIVE"]
-        for replica in table.arrayMember("Replicas") {
-            statuses[replica["RegionName"]?.string ?? ""] = replica["ReplicaStatus"]?.string
-        }
-        for index in self.replicas.indices where self.replicas[index].until == nil {
-            let region = self.cluster.topology.regions[Int(self.replicas[index].region)]
-            if region.isGone || statuses[region.name] ?? "DELETING" == "DELETING" {
-                self.replicas[index].until = now
-            }
-        }
-        let added = self.cluster.topology.presentRegions.filter { !self.holders.contains($0) }
-        for region in added where statuses[region.name] == "ACTIVE" {
-            self.replicas.removeAll { $0.region == region.id.rank }
-            self.replicas.append(.init(region: region.id.rank, since: now))
-        }
-        guard self.settings.failover == true else { return }
+    private func followReplicas() {
+        let holders = self.outages.replicas.regions(of: self.workload.table)
+        // Without a table, the requests fail as they should.
+        guard !holders.isEmpty, holders != self.holders else { return }
+        self.holders = holders
         self.updateClients()
-        // A new region gets only the tables that are already global.
-        if self.workload.table == Workload.ownTable, statuses.count == 1, let region = added.first {
-            _ = await self.processes.regionClient.updateReplica(
-                of: Workload.ownTable,
-                action: "Create",
-                in: region.name,
-                via: source
-            )
-        }
     }
 
-    /// Returns the table as the first of its regions that responds describes it.
-    private func describeTable() async -> (region: String, table: JSONValue)? {
-        for region in self.holders where !region.isGone {
-            let table = await self.processes.regionClient.describeTable(
-                self.workload.table,
-                in: region.name
-            )
-            if let table, table["TableStatus"]?.string != "DELETING" { return (region.name, table) }
+    /// Gives the load's own table a replica in a region that had failed or did not exist before.
+    private func extendOwnTable() async {
+        guard self.workload.table == Workload.ownTable else { return }
+        let usable = self.outages.replicas.stayingRegions.filter { !self.outages.isFailed($0) }
+        // A region that is added gets the tables that are already global by itself.
+        let missing = usable.filter {
+            !self.holders.contains($0)
+                && (self.skippedRegions.contains($0)
+                    || self.homes == nil && self.holders.count == 1)
         }
-        return nil
+        guard let region = missing.first, let source = usable.first(where: self.holders.contains)
+        else { return }
+        _ = await self.processes.regionClient.updateReplica(
+            of: Workload.ownTable,
+            action: "Create",
+            in: region,
+            via: source
+        )
     }
 
-    /// Gives each new region its clients, and ends those of a region that has left the cluster.
+    /// Gives each holder its clients, and ends those of a region that gives up the table.
     private func updateClients() {
-        for clients in self.clients where self.endpoint(of: clients.home) == nil {
+        self.skippedRegions.subtract(self.holders)
+        for clients in self.clients where !self.holders.contains(clients.home) {
             self.clients.removeAll { $0 === clients }
             MainLoop.startTask { await clients.drainAndClose() }
         }
         for region in self.holders
-        where self.usesNewRegions && !self.clients.contains(where: { $0.home == region.name }) {
-            self.addClients(in: region.name)
+        where self.homes?.contains(region) ?? true
+            && !self.clients.contains(where: { $0.home == region })
+        {
+            self.addClients(in: region)
         }
         self.settings.regions = self.clients.map(\.home)
         self.updateFallbacks()

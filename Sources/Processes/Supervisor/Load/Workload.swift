@@ -8,12 +8,12 @@ final class Workload {
     private static let marker = "atollLoad"
     private static let keysPerRegion = 1_000
 
-    /// The attribute by which replicas identify a write.
+    /// The attribute by which a recorded history identifies a write.
     private static let writeName = "w"
 
     let table: String
     /// False if the table's keys or indexes use ``writeName`` for something else.
-    let namesWrites: Bool
+    private let namesWrites: Bool
     private let keys: [(name: String, type: String)]
     private let readPercent: Int
     private let hotPercent: Int

@@ -12,7 +12,10 @@ extension Supervisor {
         router.add(SupervisorAPI.locate) { (request, _) async throws(APIError) in
             try await reporter.locateKey(request)
         }
-        router.add(SupervisorAPI.load) { _, _ in load.status }
+        router.add(SupervisorAPI.load) { _, _ in
+            await load.outages.checkForClients()
+            return load.status
+        }
         router.add(SupervisorAPI.startLoad) { (request, _) async throws(APIError) in
             try await load.start(request)
         }

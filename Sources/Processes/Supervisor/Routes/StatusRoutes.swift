@@ -9,7 +9,7 @@ extension Supervisor {
         router.add(SupervisorAPI.status) { _, _ in await self.reporter.clusterStatus() }
         router.add(SupervisorAPI.ready) { (_, _) throws(APIError) in
             guard !self.cluster.isStopping else { throw APIError(503, "the cluster is stopping") }
-            guard self.cluster.phase == .ready else {
+            guard self.cluster.phase == .ready, !self.cluster.runState.isSettingUp else {
                 throw APIError(503, "the cluster is still starting", hint: "Try again in a moment.")
             }
             return SupervisorAPI.ReadyResponse()

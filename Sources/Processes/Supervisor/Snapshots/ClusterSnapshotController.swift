@@ -145,6 +145,12 @@ import Topology
     /// Replaces this process with a new `atoll up`, so that no in-memory state of the old data
     /// survives.
     private func restartFromSnapshot(in folder: String) throws(ClusterError) -> LoadedSnapshot {
+        guard !self.cluster.runState.isSettingUp else {
+            throw ClusterError(
+                "a snapshot cannot be loaded during the cluster's setup, which the load would end",
+                hint: "Start from the snapshot instead: atoll up --snapshot SNAPSHOT"
+            )
+        }
         let program = try self.processes.binaries.prepareExecutable(for: .own)
         // If the files are identical, `atoll cluster apply` keeps reading the user's own file.
         let text = try? TopologyFiles.readFile(at: folder + "/" + SnapshotInstaller.topologyName)

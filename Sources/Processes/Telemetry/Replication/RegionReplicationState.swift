@@ -33,7 +33,7 @@ public struct RegionReplicationState: Sendable {
     private var tablesFrom: (present: Bool, version: UInt64)?
 
     /// The catalog version of `tables`; nil until a node has reported.
-    var catalogVersion: UInt64? { self.tablesFrom?.version }
+    public var catalogVersion: UInt64? { self.tablesFrom?.version }
 
     init(name: String) { self.name = name }
 

@@ -28,6 +28,12 @@ struct ParsedRequest {
         if !reads.isEmpty, raw.tail == nil {
             self.request.isConsistent = reads.allSatisfy(\.isConsistent)
         }
+        let writes = summary.parts.filter { !$0.kind.isRead }
+        let (updates, conditions) = (writes.compactMap(\.update), writes.compactMap(\.condition))
+        self.request.updates = updates.isEmpty ? nil : updates
+        // The part of a long body that the log lacks may have had a condition.
+        let isKnown = !writes.isEmpty && (raw.tail == nil || !conditions.isEmpty)
+        self.request.conditions = isKnown ? conditions : nil
         guard request.status == 200, raw.tail == nil else { return }
         self.keyNames =
             body["KeySchema"]?.array?.compactMap { $0["AttributeName"]?.string }

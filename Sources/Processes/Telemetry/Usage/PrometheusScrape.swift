@@ -80,6 +80,15 @@ public struct PrometheusScrape {
         {
             $0.report.map { .integer($0.residentBytes) }
         }
+        // The process IDs of nodes on other hosts mean nothing here.
+        let isLocal = self.status.hosts?.isEmpty ?? true
+        writePerNodeMetric(
+            "node_proportional_bytes",
+            .gauge,
+            "Memory of a local node with its share of shared pages (PSS), in bytes."
+        ) {
+            (isLocal ? $0.pid : nil).flatMap(ProcessTable.proportionalBytes).map { .integer($0) }
+        }
         writePerNodeMetric(
             "node_cpu_seconds_total",
             .counter,

@@ -34,6 +34,8 @@ struct ReplicaApplyCheck {
     /// One replica's decisions about one key.
     private struct KeyHistory {
         var node: InternedNode
+        /// A region that is added again has the node names and partition IDs of the removed one.
+        var region: RegionRank
         var partition: UInt64
         /// Rows of its decisions, by growing sequence.
         var rows: [UInt32] = []
@@ -51,10 +53,17 @@ struct ReplicaApplyCheck {
             deletes = deletes || record.isDelete
             self.checkApplyDecision(row: row, record: record)
             let known = pasts.firstIndex {
-                $0.node == record.node && $0.partition == record.partition
+                $0.node == record.node && $0.region == record.region
+                    && $0.partition == record.partition
             }
             if known == nil {
-                pasts.append(KeyHistory(node: record.node, partition: record.partition))
+                pasts.append(
+                    KeyHistory(
+                        node: record.node,
+                        region: record.region,
+                        partition: record.partition
+                    )
+                )
             }
             self.checkApplyOrder(&pasts[known ?? pasts.count - 1], row: row, record: record)
         }

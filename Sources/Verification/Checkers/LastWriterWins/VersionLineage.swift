@@ -278,6 +278,14 @@ extension HistoryIndex {
                 records.filter { $0.region == $0.timestamp.region }.map(\.timestamp)
             )
         }
+        let table = self.names.tableNumber(of: InternedKey(UInt32(key)))
+        if let backfilled = self.backfilledRegions[table] {
+            // A version that only a backfill reports is older than the history.
+            let written = records.filter {
+                $0.region == $0.timestamp.region || !backfilled.contains($0.region)
+            }
+            unseen.formIntersection(written.map(\.timestamp))
+        }
         return records.compactMap { record in
             guard unseen.remove(record.timestamp) != nil, !record.isDelete, let time = record.time
             else { return nil }

@@ -73,6 +73,7 @@ public struct FaultExercise {
         case .evacuation:
             return self.index == nil
                 ? nil : self.calls.contains { fault.regions.contains($0.region ?? "") }
+        case .surge: return true
         case .control, .other: return nil
         }
     }

@@ -70,6 +70,7 @@ extension RunMeasurements {
     public func trafficEvidence(for subject: MetricSelector) -> TrafficEvidence? {
         let metrics: [ExperimentMetric] =
             [.rto, .availability, .unavailable, .degraded, .errorWindow, .failover]
+            + ExperimentMetric.loadMetrics
         guard metrics.contains(subject.metric) else { return nil }
         let periods = self.measureDowntimes(subject).flatMap { downtime in
             (downtime.periods + [downtime.unfinished].compactMap { $0 }).map { (downtime, $0) }

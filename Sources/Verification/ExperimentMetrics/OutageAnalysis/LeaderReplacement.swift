@@ -11,12 +11,16 @@ public struct LeaderReplacement: Equatable, Sendable {
 }
 
 extension TrafficWindow {
-    /// Finds the partitions whose leaders were stopped in regions that kept other nodes.
-    func findLeaderReplacements(_ setting: OutageSetting) -> [LeaderReplacement] {
+    /// Finds the partitions of some tables whose leaders stopped in regions that kept other nodes.
+    func findLeaderReplacements(of tables: Set<UInt64>, _ setting: OutageSetting)
+        -> [LeaderReplacement]
+    {
         setting.causes.filter(\.fault.kind.stopsProcesses).flatMap { cause in
-            let leaders = self.leaders(at: cause.from).filter {
-                cause.fault.nodes.contains(setting.nodes[Int($0.node.index)])
-                    && !cause.fault.downRegions.contains(setting.regions[Int($0.node.region)])
+            let leaders = self.leaders(of: tables, at: cause.from).filter {
+                cause.fault.nodes.contains(setting.cluster.nodes[Int($0.node.index)])
+                    && !cause.fault.downRegions.contains(
+                        setting.cluster.regions[Int($0.node.region)]
+                    )
             }
             return leaders.map { node, partition in
                 let next = self.nextLeader(of: partition, after: node, stoppedBy: cause)
@@ -31,7 +35,7 @@ extension TrafficWindow {
     }
 
     /// Returns the leader of each partition, by region and partition.
-    private func leaders(at time: HistoryTime)
+    private func leaders(of tables: Set<UInt64>, at time: HistoryTime)
         -> [(node: Node, partition: ReplicaTraceRecord.Partition)]
     {
         var latest: [Node: Leadership] = [:]
@@ -43,10 +47,14 @@ extension TrafficWindow {
                 leader.node.region == record.node.region
                     && record.partitions.contains { $0.id == leader.partition.id }
             }
-            leaders += record.partitions.map { (record.node, $0) }
+            leaders += record.partitions.filter { tables.contains($0.table) }.map {
+                (record.node, $0)
+            }
         }
         return leaders.sorted {
-            ($0.node.region, $0.partition.number) < ($1.node.region, $1.partition.number)
+            ($0.node.region, $0.partition.table, $0.partition.number) < (
+                $1.node.region, $1.partition.table, $1.partition.number
+            )
         }
     }
 

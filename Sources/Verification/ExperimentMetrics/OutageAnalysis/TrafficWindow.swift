@@ -1,16 +1,9 @@
 public import History
 
-/// The recent requests of generated clients, and the replicas' decisions on their writes.
+/// The requests that a gateway saw during some time, and the leaders' decisions on versions.
 ///
-/// Requests are in the order of their starts. The window's owner keeps it bounded by calling
-/// ``trim(now:)``, except while it measures an outage, and then by checking ``isFull``.
+/// It only grows. Its owner keeps it bounded by checking ``isFull``.
 public struct TrafficWindow: Sendable {
-    public struct Request: Sendable {
-        public var attempt: ClientAttempt
-        /// The number in the item's attribute `w`; zero for a read.
-        public var write: UInt64
-    }
-
     /// A node, with the rank of its region.
     public struct Node: Hashable, Sendable {
         public var index: UInt16
@@ -30,85 +23,90 @@ public struct TrafficWindow: Sendable {
 
     /// The time before a fault in which a write that is still unreplicated can be found.
     public static let retention: HistoryTime = 60_000_000_000
-    private static let retainedRequestsMax = 60_000
-    public static let requestsMax = 300_000
-    /// Other clients can write to the table too, so the versions have limits of their own.
+    /// Measuring this many operations takes a few seconds and about 500 MB.
+    public static let operationsMax = 300_000
+    /// Writes that bypass the gateway make versions too, so these have limits of their own.
     private static let versionsMax = 1_000_000
-    private static let leadershipsMax = 10_000
+    private static let ledPartitionsMax = 1_000_000
 
+    /// The names to which the requests refer.
+    public var names = HistoryStringTable(regions: [])
     /// The time from which the window has all requests and versions.
     public private(set) var start: HistoryTime
-    public private(set) var requests: [Request] = []
+    /// Whether there was traffic before ``start``.
+    public private(set) var isTrimmed = false
+    /// The time until which the window has all requests, finished or waiting.
+    public private(set) var end: HistoryTime = 0
+    private var finished: [ObservedRequest] = []
+    public private(set) var waiting: [ObservedRequest] = []
+    private var operationCount = 0
+    /// The latest creation of each table, before which its name meant another table.
+    private(set) var creations: [String: HistoryTime] = [:]
     private(set) var versions: [(node: Node, version: ReplicaTraceRecord.Version)] = []
-    /// Each node's records are in time order, and include its last one before ``start``.
+    /// Each node's records are in time order.
     private(set) var leaderships: [Leadership] = []
-    private var trimmedRequests = 0
-    /// Whether the traffic began before ``start``.
-    var isTrimmed: Bool { self.trimmedRequests > 0 }
+    private var ledPartitionCount = 0
 
     public init(start: HistoryTime) { self.start = start }
 
     public var isFull: Bool {
-        self.requests.count >= Self.requestsMax || self.versions.count >= Self.versionsMax
-            || self.leaderships.count >= Self.leadershipsMax
+        self.operationCount >= Self.operationsMax || self.versions.count >= Self.versionsMax
+            || self.ledPartitionCount >= Self.ledPartitionsMax
     }
 
-    /// Adds a request that a client sends to a region, and returns its ID.
-    public mutating func startRequest(at time: HistoryTime, in region: RegionRank, write: UInt64)
-        -> Int
-    {
-        precondition(time >= self.requests.last?.attempt.start ?? 0, "requests start in order")
-        let kind: RequestKind = write == 0 ? .getItem : .putItem
-        self.requests.append(
-            Request(attempt: ClientAttempt(start: time, region: region, kind: kind), write: write)
-        )
-        return self.trimmedRequests + self.requests.count - 1
+    /// Notes that some requests or versions until this time are missing.
+    public mutating func markIncomplete(until time: HistoryTime) {
+        self.start = max(self.start, time)
+        self.isTrimmed = true
     }
 
-    public mutating func finishRequest(
-        _ id: Int,
-        outcome: ClientAttempt.Outcome,
-        at time: HistoryTime
+    /// Adds the requests that have finished by `end`, and replaces those that were waiting.
+    public mutating func add(
+        finished: [ObservedRequest],
+        waiting: [ObservedRequest],
+        until end: HistoryTime
     ) {
-        let index = id - self.trimmedRequests
-        guard self.requests.indices.contains(index) else { return }
-        precondition(time >= self.requests[index].attempt.start, "a request ends after its start")
-        self.requests[index].attempt.end = time
-        self.requests[index].attempt.outcome = outcome
+        self.finished += finished
+        self.operationCount += finished.reduce(0) { $0 + max(1, $1.items.count) }
+        self.waiting = waiting
+        self.end = end
+    }
+
+    public mutating func addCreation(ofTable name: String, at time: HistoryTime) {
+        self.creations[name] = time
+    }
+
+    /// Drops the requests, so that they can be added again with more details.
+    public mutating func removeRequests() {
+        (self.finished, self.waiting, self.operationCount) = ([], [], 0)
+        self.names = HistoryStringTable(regions: [])
     }
 
     public mutating func add(_ record: ReplicaTraceRecord, of node: Node) {
         switch record {
-        case .version(let version): self.versions.append((node, version))
+        case .version(let version):
+            if version.time >= self.start { self.versions.append((node, version)) }
         case .leads(let partitions, let time):
             self.leaderships.append(Leadership(node: node, time: time, partitions: partitions))
+            self.ledPartitionCount += 1 + partitions.count
         }
     }
 
-    /// Drops what no later outage needs.
-    ///
-    /// It lets the window grow by a quarter first, so that each call costs little on average.
-    public mutating func trim(now: HistoryTime) {
-        var start = now - min(now, Self.retention)
-        if self.requests.count > Self.retainedRequestsMax {
-            let oldest = self.requests[self.requests.count - Self.retainedRequestsMax]
-            start = max(start, oldest.attempt.start)
-        }
-        if self.versions.count > Self.versionsMax / 2 {
-            let oldest = self.versions[self.versions.count - Self.versionsMax / 4]
-            start = max(start, oldest.version.time)
-        }
-        if self.leaderships.count > Self.leadershipsMax / 2 { start = now }
-        guard start > self.start, start - self.start >= (now - min(now, start)) / 4 else { return }
-        self.start = start
-        let count = self.requests.prefix { $0.attempt.start < start }.count
-        self.requests.removeFirst(count)
-        self.trimmedRequests += count
-        self.versions.removeAll { $0.version.time < start }
-        var latest: [Node: HistoryTime] = [:]
-        for record in self.leaderships where record.time < start {
-            latest[record.node] = record.time
-        }
-        self.leaderships.removeAll { $0.time < latest[$0.node] ?? 0 }
+    /// Returns the requests that started at or after a time, in the order of their starts.
+    func requests(since time: HistoryTime) -> [ObservedRequest] {
+        let first = max(time, self.start)
+        return
+            (self.finished.filter { $0.start >= first } + self.waiting.filter { $0.start >= first })
+            .sorted { $0.start < $1.start }
+    }
+
+    /// Whether a client may have noticed an outage that began at this time.
+    public func hasClients(at time: HistoryTime, calmSince: HistoryTime) -> Bool {
+        let start = max(calmSince, time - min(time, ClientDowntime.lookback))
+        return !self.waiting.isEmpty || self.finished.last?.end ?? 0 > start
+    }
+
+    func hasWrite(before time: HistoryTime) -> Bool {
+        self.finished.contains { $0.start < time && $0.items.contains { $0.operation.isWrite } }
     }
 }

@@ -32,6 +32,7 @@ struct HiddenWriteFailures: Sendable {
         let hidden = unreported.times(until: end) { _ in true }
         let seen = IntervalSet(routed.downtimes.flatMap { $0.periods })
         let before = HistoryInterval(run.span.from, context.faults.start)
+        let counted = Set(writes.map { $0.start })
         for own in analysis.downtimes {
             let work = routed.work.filter {
                 !$0.kind.isRead && $0.kind.tableNames(run.names) == own.table
@@ -41,7 +42,12 @@ struct HiddenWriteFailures: Sendable {
                 stopped.union(own.certain).subtracting(seen).intervals.filter { period in
                     period.length >= Downtime.second / 2
                         && !work.allSatisfy {
-                            $0.followsDemand(during: period, usual: before, among: routed.allRoutes)
+                            $0.followsDemand(
+                                counting: counted,
+                                during: period,
+                                usual: before,
+                                among: routed.allRoutes
+                            )
                         }
                 }
             )

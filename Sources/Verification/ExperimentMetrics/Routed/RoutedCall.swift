@@ -49,6 +49,8 @@ public struct RoutedCall: Equatable, Sendable {
         var method: String
         var region: String?
         var isProbe: Bool
+        var isMeasurement = false
+        var service: String?
         var origin: Origin?
         var journeyStep: JourneyStep?
         var reply: JourneyReply?
@@ -71,6 +73,18 @@ public struct RoutedCall: Equatable, Sendable {
     public var region: String? { self.common.value.region }
     /// Whether the experiment's probe made the call.
     public var isProbe: Bool { self.common.value.isProbe }
+
+    /// Whether Atoll made the call for itself, to rehearse a journey or to time a stale read.
+    public var isMeasurement: Bool {
+        get { self.common.value.isMeasurement }
+        set { self.update { $0.isMeasurement = newValue } }
+    }
+
+    /// The service that has the call's path, if the call reached a region.
+    public var service: String? {
+        get { self.common.value.service }
+        set { self.update { $0.service = newValue } }
+    }
 
     public var status: Int? {
         get { self.statusCode.map { Int($0) } }
@@ -116,6 +130,15 @@ public struct RoutedCall: Equatable, Sendable {
 
 /// The calls that a router carried, up to a limit.
 public struct RoutedCallLog: Sendable {
+    /// What the queue of a service with a `capacity` did with a call.
+    public enum Admission: Equatable, Sendable {
+        case waited(HistoryTime)
+        case shed
+    }
+
+    /// The time at which a copy ended an abandoned call, which is `.max` until it has.
+    public typealias LateEnd = (time: HistoryTime, status: Int?)
+
     /// The name of the service behind the router.
     public var service: String?
     /// The other services, which get the calls to some paths.
@@ -129,6 +152,9 @@ public struct RoutedCallLog: Sendable {
     /// Whether any response was an event stream, whose call ends with its head.
     public var hasEventStreams = false
     public private(set) var calls: [RoutedCall] = []
+    /// Both are by the index of the call.
+    private(set) var admissions: [Int: Admission] = [:]
+    public var lateEnds: [Int: LateEnd] = [:]
     /// The start of the earliest call that did not fit.
     ///
     /// The metrics know nothing after it.
@@ -170,6 +196,11 @@ public struct RoutedCallLog: Sendable {
     }
 
     public mutating func markSessionStart(_ index: Int) { self.calls[index].opensSession = true }
+
+    public mutating func record(_ admission: Admission, of index: Int) {
+        self.admissions[index] = admission
+        if case .waited(let wait) = admission, wait > 0 { self.calls[index].origin?.delay += wait }
+    }
 
     /// Records what a journey observed of one of its calls.
     public mutating func record(_ reply: JourneyReply, of index: Int) {

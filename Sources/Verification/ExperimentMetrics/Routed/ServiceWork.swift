@@ -145,13 +145,16 @@ struct ServiceWork: Sendable {
     /// Whether the work kept its usual proportion to the customers' calls during a period.
     ///
     /// Clients that wait for each response send fewer calls to a distant region. The work then
-    /// falls with the demand, and no customer is without service.
+    /// falls with the demand, and no customer is without service. Only the requests with one of the
+    /// `counted` starts are work, because a copy without customers has its health checks too.
     func followsDemand(
+        counting counted: Set<HistoryTime>,
         during period: HistoryInterval,
         usual before: HistoryInterval,
         among allRoutes: [RouteTraffic]
     ) -> Bool {
-        let done = IntervalSet(self.starts { $0.outcome == .served }.values.flatMap(\.intervals))
+        let starts = self.starts { $0.outcome == .served && counted.contains($0.start) }
+        let done = IntervalSet(starts.values.flatMap(\.intervals))
         var (usualDemand, demand) = (0.0, 0.0)
         for route in self.routes.isEmpty ? allRoutes : self.routes {
             let early = route.attempts(during: before)

@@ -1,3 +1,20 @@
+extension FailureCause {
+    /// The anomaly under which a trial of `--all-orders` would report the same flaw, if any.
+    var anomaly: Anomaly? {
+        switch self.kind {
+        case .anomaly: self.subject?.first.flatMap(Anomaly.init)
+        case .concurrentUpdates: .lostUpdate
+        case .conditionRace, .twoWinners: .twoWinners
+        case .expiredItem: .expiryAgainstUpdate
+        case .hiddenErrors: .hiddenError
+        case .repeatedCall: .repeatedCall
+        case .repeatedWrite, .streamFunction: .repeatedEffect
+        case .replicationLag: .readYourWrites
+        default: nil
+        }
+    }
+}
+
 extension FailureCause.Kind {
     /// One sentence on what to change, for a cause that has no more specific one.
     var remedy: String? {
@@ -22,6 +39,7 @@ extension FailureCause.Kind {
         case .hangingRequests: "Give the SDK a short timeout and few retries."
         case .hiddenErrors: Anomaly.hiddenError.fix()
         case .indexLag, .pausedIndex: Anomaly.staleRead.fix(given: [.laggingIndex])
+        case .lateScaling: "Raise the replica's minimum capacity."
         case .missingJourneys:
             "Check that each write has a key of its own, and reaches a global table before you "
                 + "respond."
@@ -40,6 +58,7 @@ extension FailureCause.Kind {
         case .replicationLag: Anomaly.staleRead.fix()
         case .requestErrors, .severalRegionsFailed:
             "Retry with backoff, because moving to another region does not help."
+        case .retryStorm: "Give the customers a retry budget, or shed calls that would wait long."
         case .runbookFailed: "Fix the runbook, and let it depend only on the regions that survive."
         case .separateTables:
             "Create one global table, and give its name to the service in every region."
@@ -56,8 +75,8 @@ extension FailureCause.Kind {
         case .throttling: "Spread the requests over more keys, or raise the table's capacity."
         case .transactionConflict:
             "Retry a cancelled transaction, or take the contended item out of it."
-        case .twoWinners:
-            "Claim the value with a conditional write to an item that has it as its key."
+        case .twoWinners: Anomaly.twoWinners.fix(given: [.unguardedClaim, .singleWriter])
+        case .undersized: "Provision each region for all customers."
         case .undetermined: "Read the service's log for the time of the failed calls."
         case .unreplicatedWrites: "Use an MRSC table for the writes that must survive their region."
         }

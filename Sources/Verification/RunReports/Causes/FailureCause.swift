@@ -41,18 +41,21 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case failedCondition = "failed-condition"
         case failedMessages = "failed-messages"
         case indexLag = "index-lag"
+        case lateScaling = "late-scaling"
         case noRequest = "no-request"
         case pausedIndex = "paused-index"
         case repeatedCall = "repeated-call"
         case replicatedWriteConflict = "replicated-write-conflict"
         case replicationLag = "replication-lag"
         case requestErrors = "request-errors"
+        case retryStorm = "retry-storm"
         case staleRead = "stale-read"
         case strandedMessages = "stranded-messages"
         case streamFunction = "stream-function"
         case throttling
         case transactionConflict = "transaction-conflict"
         case twoWinners = "two-winners"
+        case undersized
         case undetermined
     }
 
@@ -136,6 +139,9 @@ public struct FailureCause: Codable, Equatable, Sendable {
             return self.explainMessages(metric, in: run.report)
         }
         guard let evidence = run.evidence(for: check) else { return nil }
+        if let cause = OverloadCauses(run, check: check, evidence: evidence)?.explain() {
+            return cause
+        }
         // The causes of losses cover all items, so they cannot explain the count of only some.
         if let metric = check.metric, metric.countsLosses,
             run.report.metric(metric)?.value ?? 0 > check.value ?? .infinity

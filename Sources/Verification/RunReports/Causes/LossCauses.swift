@@ -52,8 +52,9 @@ struct LossCauses {
         let causes = ordered.filter { $0.table == main.table }
         let count = causes.map(\.count).reduce(0, +)
         let items = "\(CauseText.keys(causes.map(\.keyPattern))) in the table \(main.table)"
-        let noun = causes.allSatisfy { $0.kind == .increment } ? "increment" : "write"
-        let cause = FailureCause(
+        let isCounter = causes.allSatisfy { $0.kind == .increment }
+        let noun = isCounter ? "increment" : "write"
+        var cause = FailureCause(
             kind: races.isEmpty ? .concurrentUpdates : .conditionRace,
             subject: [main.table, main.keyPattern],
             sentence: races.isEmpty
@@ -62,6 +63,7 @@ struct LossCauses {
                 : "a conditional write to \(items) succeeded in two regions at once"
                     + (count > 1 ? ", \(count) times" : "")
         )
+        if isCounter { cause.remedy = Anomaly.lostUpdate.fix(given: [.counter]) }
         return (cause, count)
     }
 
@@ -94,7 +96,7 @@ struct LossCauses {
                 "TTL deleted \(CauseText.keys(groups.map(\.keyPattern))) in "
                 + "\(CauseText.list(winners)) before another region's write had arrived, which "
                 + "lost \(writes)"
-            remedy = "Extend an item's TTL well before it ends, or write a new item instead."
+            remedy = Anomaly.expiryAgainstUpdate.fix()
         case .overwrittenByFunction:
             kind = .streamFunction
             sentence =

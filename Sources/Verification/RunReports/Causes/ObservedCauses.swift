@@ -102,9 +102,9 @@ struct ObservedCauses {
                 + "\(isAcross ? "in different regions" : "in one region"), although one copy "
                 + "refuses the second; \(reason)"
         )
-        if isAcross, !winners.isStrongTable {
-            cause.remedy = Anomaly.twoWinners.fix(given: [.unguardedClaim])
-        }
+        var circumstances: Set<Anomaly.Circumstance> = winners.hasCondition ? [] : [.unguardedClaim]
+        if !isAcross || winners.isStrongTable { circumstances.insert(.singleWriter) }
+        cause.remedy = Anomaly.twoWinners.fix(given: circumstances)
         return cause
     }
 }

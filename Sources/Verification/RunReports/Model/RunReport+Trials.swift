@@ -1,8 +1,11 @@
+public import JSON
+
 extension RunReport {
     /// One trial of `--all-orders`.
     public struct Trial: ReportPart {
         public enum Kind: String, CaseIterable, ReportEnum {
-            case plain, move, rivals, race, index, fail, retry, drift
+            case plain, move, rivals, others, device, race, index, fail, kill, retry, cut, expiry
+            case recheck, drift
 
             /// What the trials of this kind try.
             public var summary: String {
@@ -10,10 +13,16 @@ extension RunReport {
                 case .plain: "all calls go to one region, while replication runs"
                 case .move: "the customer changes region between two calls"
                 case .rivals: "two customers call two regions, in different orders"
+                case .others: "one of the others calls another region, at every point"
+                case .device: "the customer's second device makes a change in another region"
                 case .race: "another call runs between two requests of a call"
                 case .index: "indexes lag behind their tables"
                 case .fail: "one write of a call fails"
+                case .kill: "the copy is killed between two requests of a call"
                 case .retry: "a response is lost, and the retry goes to the other region"
+                case .cut: "the copies cannot reach each other"
+                case .expiry: "items expire while replication waits"
+                case .recheck: "earlier customers read their data again"
                 case .drift: "only time passes after the calls"
                 }
             }
@@ -28,8 +37,6 @@ extension RunReport {
         public var finding: String?
 
         public init() {}
-
-        public static func customerName(_ index: Int) -> String { index == 0 ? "A" : "B" }
     }
 
     /// A result that one copy never gives.
@@ -39,7 +46,7 @@ extension RunReport {
         public enum Class: String, ReportEnum {
             /// A change, the final data or an outside effect differs, or a `fresh` read does.
             case lasting
-            /// Only a read differs.
+            /// Only a response differs.
             case transient
             /// A call got an error and left no effect.
             case rejection = "refusal"
@@ -49,7 +56,7 @@ extension RunReport {
             public var summary: String {
                 switch self {
                 case .lasting: "a lasting result that one copy never gives"
-                case .transient: "a read differs from one copy for a while"
+                case .transient: "a response differs from one copy, and leaves no lasting effect"
                 case .rejection: "a call gets an error and leaves no effect"
                 case .drift: "a result changes while only time passes"
                 }
@@ -61,6 +68,10 @@ extension RunReport {
             public var operation = "", region = ""
             public var table, index, key, error: String?
             public var isWrite = false
+            /// The update expressions of a write.
+            @OmitIfNil public var update: String?
+            /// Nil for a read, or if it is unknown.
+            @OmitIfNil public var hasCondition: Bool?
 
             public init() {}
 

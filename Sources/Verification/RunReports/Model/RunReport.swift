@@ -93,12 +93,16 @@ public struct RunReport: ReportPart {
     public var router: Router?
     public var verify: Audit?
     @OmitIfNil public var journeys: Journeys?
+    /// Nil unless the run stands for production's load, has a queue or a surge, or was overloaded.
+    @OmitIfNil public var load: Load?
     @OmitIfNil public var outside: [OutsideService]?
     @OmitIfNil public var messages: [MessageSource]?
     /// The trials of `--all-orders`, whose report has no expectations and no metrics.
     @OmitIfNil public var trials: [Trial]?
     /// Lasting anomalies come first.
     @OmitIfNil public var findings: [Finding]?
+    /// Whether trials that failed the run left a gap, in which more may be wrong.
+    @OmitIfNil public var isIncomplete: Bool?
 
     // MARK: Other runs
 

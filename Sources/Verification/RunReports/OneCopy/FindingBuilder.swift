@@ -10,16 +10,15 @@ struct FindingBuilder {
     private static let valueLengthMax = 120
 
     func build() -> RunReport.Finding {
-        let (play, anomaly) = (self.deviation.play, Anomaly(self.deviation, of: self.trial))
+        let diagnosis = Diagnosis(self.deviation, of: self.trial, in: self.profile)
+        let (play, anomaly) = (self.deviation.play, diagnosis.anomaly)
         var finding = RunReport.Finding()
         finding.trial = self.trial.name
         finding.title = self.trial.title
         finding.class = self.deviation.class
         finding.anomaly = anomaly.rawValue
-        finding.fix = anomaly.fix(given: self.trial.circumstances(of: play))
-        finding.calls = play.calls.map {
-            self.describe($0, at: .call(customer: $0.plan.customer, step: $0.plan.step))
-        }
+        finding.fix = anomaly.fix(given: diagnosis.circumstances)
+        finding.calls = play.calls.map { self.describe($0, at: $0.slot) }
         for (region, reads) in play.finals.enumerated() {
             let all = reads.map {
                 self.describe(
@@ -44,7 +43,7 @@ struct FindingBuilder {
 
     private func describe(_ call: Play.Call, at slot: Outcome.Slot) -> RunReport.Finding.Call {
         var row = RunReport.Finding.Call()
-        row.customer = RunReport.Trial.customerName(call.plan.customer)
+        row.customer = self.profile.name(ofCaller: call.plan.customer)
         row.region = self.profile.regions[call.plan.region]
         row.request = call.request
         row.status = call.status
@@ -75,6 +74,14 @@ struct FindingBuilder {
         let show = { (value: JSONValue) in Self.describe(value, at: path, isCounter: isCounter) }
         row.difference = "\(path) is \(show(left))"
         row.oneCopy = show(right)
+        // IDs have the numbers of their first occurrences, so the lower one is a repetition.
+        if let own = Volatility.number(ofID: show(left)),
+            let usual = Volatility.number(ofID: show(right))
+        {
+            let text = part == "body" ? show(call.body) : call.location ?? ""
+            row.difference = "\(path) is \(text)" + (own < usual ? " again" : ", a new value")
+            row.oneCopy = own < usual ? "a new value" : "the value of an earlier response"
+        }
         return row
     }
 
@@ -129,9 +136,15 @@ struct FindingBuilder {
         if self.deviation.hasDifferentRegions {
             sentences.append("The final reads were right in some regions, and wrong in others.")
         }
+        if let item = self.deviation.replacedItem {
+            sentences.append(
+                "A later customer in another region got the key of A's item \(item), "
+                    + "and replaced it."
+            )
+        }
         for (winner, loser) in play.conflicts.prefix(3) {
             let name = { (change: Play.Delivery) in
-                "the \(change.isDelete ? "delete" : "write") in "
+                "the \(change.isExpiry ? "expiry" : change.isDelete ? "delete" : "write") in "
                     + "\(self.profile.regions[change.source])"
             }
             sentences.append(
@@ -147,6 +160,8 @@ struct FindingBuilder {
     private var events: [RunReport.Finding.Event] {
         let play = self.deviation.play
         var events: [RunReport.Finding.Event] = []
+        // The calls of a recheck come from several plays, whose deliveries are long over.
+        guard self.trial.kind != .recheck else { return [] }
         for (index, call) in play.calls.enumerated() {
             let source = play.deliveries.first { $0.call == index }?.source
             events.append(
@@ -155,20 +170,21 @@ struct FindingBuilder {
                     $0.region = call.plan.region
                     $0.id = "\(index)"
                     $0.label =
-                        "\(RunReport.Trial.customerName(call.plan.customer))\(call.plan.step + 1): "
+                        "\(self.profile.label(of: call.plan)): "
                         + (call.status.map { "\($0)" } ?? "no response")
                 }
             )
             var drawn: Set<[Int]> = []
             let losses = play.conflicts.filter {
                 $0.winner.position == index + 1 && $0.winner.call != $0.loser.call
+                    && !$0.winner.isExpiry
             }
             for change in play.deliveries where change.position == index + 1 && change.call <= index
             {
                 let loss = losses.first {
                     $0.winner.call == change.call && $0.winner.destination == change.destination
                 }
-                guard change.destination != play.calls[change.call].plan.region,
+                guard change.destination != play.calls[change.call].plan.region, !change.isExpiry,
                     drawn.insert([change.call, change.destination]).inserted
                 else { continue }
                 events.append(

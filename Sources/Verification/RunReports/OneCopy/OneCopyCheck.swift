@@ -5,9 +5,9 @@ import JSON
 /// 1. It learns the volatile values from repetitions on one copy.
 /// 2. It judges three more plays on one copy as controls. If one deviates, the application does not
 ///    specify itself, and no trial is played.
-/// 3. It plays the trials, the shortest first, and groups the deviations by their anomaly.
-/// 4. It plays the first trial of each group again with longer waits. Only a deviation that repeats
-///    is a finding.
+/// 3. It plays the trials, the quickest first, and groups the deviations by their anomaly.
+/// 4. It plays the first trial of each group again at once, with longer waits. Only a deviation
+///    that repeats is a finding.
 public final class OneCopyCheck {
     public struct Results: Sendable {
         public var trials: [RunReport.Trial] = []
@@ -20,13 +20,28 @@ public final class OneCopyCheck {
         public var unlistedCount = 0
         /// The fields whose numbers differ between repetitions, and are therefore not compared.
         public var uncomparedFields: [String] = []
+
+        public init() {}
+    }
+
+    /// The deviations of one class and anomaly.
+    private struct Group {
+        /// The indexes of the trials whose deviation did not repeat.
+        var unconfirmed: [Int] = []
+        /// The trial of the group's finding, once it has one.
+        var finding: String?
     }
 
     private var trials: [RunReport.Trial] = []
     private var findings: [RunReport.Finding] = []
+    private var groups: [[String]: Group] = [:]
 
     /// The most trials of one group that are played again to confirm it.
     private static let confirmationsMax = 3
+    /// A service may choose a region by a random ID, so that a flaw shows in every second play.
+    private static let repetitionsMax = 3
+    /// The journeys in each region that give a recheck by itself something to find.
+    private static let recheckJourneyCount = 3
 
     private let profile: JourneyProfile
     private let references: References
@@ -40,45 +55,50 @@ public final class OneCopyCheck {
 
     /// Plays one trial, or else all of them until `continuesAfterTrial` returns false.
     ///
-    /// Call it only once.
-    public func run(only trial: Trial? = nil, continuesAfterTrial: () -> Bool = { true }) -> Results
+    /// That function gets the results so far. Call this one only once.
+    public func run(
+        only trial: Trial? = nil,
+        continuesAfterTrial: (Results) -> Bool = { _ in true }
+    )
+        -> Results
     {
         precondition(self.references.playCount == 0, "a check runs once")
         let planner = TrialPlanner(self.profile)
-        let selected = trial.map { [$0] } ?? planner.ordered
-        var results = Results()
-        results.unlistedCount = trial == nil ? planner.unlistedCount : 0
-        var groups: [[(index: Int, deviation: Deviation)]] = []
+        var remaining = (trial.map { [$0] } ?? planner.ordered)[...]
+        var problem: String?
+        // A cut changes nothing for copies that never call another region.
+        let isUseful = { (next: Trial) in
+            next.kind != .cut || self.references.hasCrossedRegions || trial != nil
+        }
+        let makeResults = {
+            var results = self.results
+            results.unlistedCount = trial == nil ? planner.unlistedCount : 0
+            (results.omittedCount, results.problem) = (remaining.count(where: isUseful), problem)
+            return results
+        }
         do throws(CheckStopped) {
             try self.references.learn()
             try self.checkControls()
-            var hasTimeLeft = true
-            for trial in selected {
-                guard hasTimeLeft else { break }
-                defer { hasTimeLeft = continuesAfterTrial() }
-                guard let deviation = try self.play(trial) else { continue }
-                let member = (self.trials.count - 1, deviation)
-                let group = groups.firstIndex {
-                    $0[0].deviation.class == deviation.class
-                        && Anomaly($0[0].deviation, of: selected[$0[0].index])
-                            == Anomaly(deviation, of: trial)
-                }
-                if let group { groups[group].append(member) } else { groups.append([member]) }
-            }
-            results.omittedCount = selected.count - self.trials.count
-            // A missed write is the least specific name, so other anomalies come before it.
-            let rank = { (group: [(index: Int, deviation: Deviation)]) in
-                let (index, first) = group[0]
-                let isMissedWrite = Anomaly(first, of: selected[index]) == .readYourWrites
-                return first.class != .lasting ? 2 : isMissedWrite ? 1 : 0
-            }
-            for group in groups.sorted(by: { rank($0) < rank($1) }) {
-                try self.confirm(group, among: selected)
+            while let next = remaining.popFirst() {
+                guard isUseful(next) else { continue }
+                if next.kind == .recheck { try self.recheck(next) } else { try self.play(next) }
+                guard continuesAfterTrial(makeResults()) else { break }
             }
         } catch {
-            results.problem = error.reason
+            problem = error.reason
         }
-        (results.trials, results.findings) = (self.trials, self.findings)
+        return makeResults()
+    }
+
+    private var results: Results {
+        var results = Results()
+        results.trials = self.trials
+        // These names are the least specific, so other anomalies come before them.
+        let vague = [Anomaly.readYourWrites, .undetermined].map(\.rawValue)
+        let rank = { (finding: RunReport.Finding) in
+            finding.class != .lasting ? 2 : vague.contains(finding.anomaly) ? 1 : 0
+        }
+        results.findings = self.findings.sorted { rank($0) < rank($1) }
         results.uncomparedFields = self.references.volatility.numbers.map {
             "\($0.path) of \(self.profile.steps[$0.step].name)"
         }.sorted()
@@ -86,8 +106,8 @@ public final class OneCopyCheck {
     }
 
     private func checkControls() throws(CheckStopped) {
-        let journey = Script(journeyOf: self.profile.steps.count, in: 0).calls
-        let rival = journey.map { PlannedCall(customer: 1, step: $0.step, region: 0) }
+        let journey = Script(journeyOf: self.profile.length, in: 0).calls
+        let rival = journey.map { PlannedCall(customer: Caller.rival, step: $0.step, region: 0) }
         let last = self.profile.hasRivals ? journey + rival : journey
         for (calls, region) in [(journey, 0), (journey, 1), (last, 0)] {
             let script = Script(
@@ -140,74 +160,99 @@ public final class OneCopyCheck {
             + "add \(isOrder ? "unordered" : "ignore"): [\"\(path)\"] to that step"
     }
 
-    /// Plays a trial and lists it.
-    ///
-    /// A deviation stays inconclusive until it is confirmed.
-    private func play(_ trial: Trial) throws(CheckStopped) -> Deviation? {
+    // MARK: Trials
+
+    /// Lists a trial, which is inconclusive while its deviation is unconfirmed.
+    private func list(_ trial: Trial, as result: TrialJudge.Result, omission: String?) {
+        var row = RunReport.Trial()
+        (row.name, row.kind, row.title) = (trial.name, trial.kind, trial.title)
+        switch result {
+        case .same:
+            (row.result, row.reason) = (omission == nil ? .passed : .notApplicable, omission)
+        case .unknown(let reason): row.reason = reason
+        case .notApplicable(let reason): (row.result, row.reason) = (.notApplicable, reason)
+        case .deviates: row.reason = "it differed from one copy, but Atoll could not confirm that"
+        }
+        self.trials.append(row)
+    }
+
+    private func play(_ trial: Trial) throws(CheckStopped) {
         let play = try self.references.play(trial.script)
         try self.references.checkStillWorking(after: play)
         let result = try self.judge.judge(play, of: trial.script)
-        var row = RunReport.Trial()
-        row.name = trial.name
-        row.kind = trial.kind
-        row.title = trial.title
-        defer { self.trials.append(row) }
-        switch result {
-        case .same where play.omission != nil:
-            row.result = .notApplicable
-            row.reason = play.omission
-        case .same: row.result = .passed
-        case .unknown(let reason): row.reason = reason
-        case .deviates(let deviation):
-            row.reason = "it differed from one copy, but Atoll could not confirm that"
-            return deviation
+        self.list(trial, as: result, omission: play.omission)
+        guard case .deviates(let first) = result else { return }
+        let index = self.trials.count - 1
+        let key = [first.class.rawValue, self.name(first, of: trial).rawValue]
+        var group = self.groups[key] ?? Group()
+        defer { self.groups[key] = group }
+        if let finding = group.finding { return self.add([index], to: finding) }
+        guard group.unconfirmed.count < Self.confirmationsMax,
+            let deviation = try self.confirm(first, of: trial)
+        else {
+            group.unconfirmed.append(index)
+            // Only a lasting anomaly could have failed the run.
+            if first.class != .lasting { self.trials[index].result = .passed }
+            return
         }
-        return nil
+        let finding = self.report(deviation, of: trial)
+        // A trial whose anomaly a cache explains says nothing about the others of its group.
+        guard deviation.class == first.class else { return self.add([index], to: finding) }
+        group.finding = finding
+        self.add(group.unconfirmed + [index], to: finding)
     }
 
-    private func confirm(_ group: [(index: Int, deviation: Deviation)], among selected: [Trial])
-        throws(CheckStopped)
-    {
-        var failureCount = 0
-        for (position, (index, first)) in group.enumerated()
-        where failureCount < Self.confirmationsMax {
-            guard let deviation = try self.repeatTrial(selected[index], after: first) else {
-                failureCount += 1
-                continue
+    private func recheck(_ trial: Trial) throws(CheckStopped) {
+        for _ in 0..<(self.trials.isEmpty ? Self.recheckJourneyCount : 0) {
+            for region in self.profile.regions.indices {
+                _ = try self.references.playOnce(Script(journeyOf: self.profile.length, in: region))
             }
-            // A trial whose anomaly a cache explains says nothing about the others of its group.
-            let isTypical = deviation.class == first.class
-            let members = isTypical ? group[position...].map(\.index) : [index]
-            self.report(deviation, of: selected[index], sharedBy: members)
-            if isTypical { break }
         }
-        // Only a lasting anomaly could have failed the run.
-        for (index, first) in group
-        where first.class != .lasting && self.trials[index].finding == nil {
-            self.trials[index].result = .passed
-        }
+        let result = try self.references.earlierPlays.recheck(with: self.references.playOnce)
+        let omission = "on one copy too, later customers change what an earlier one reads"
+        self.list(trial, as: result ?? .same, omission: result == nil ? omission : nil)
+        guard case .deviates(let deviation) = result else { return }
+        self.add([self.trials.count - 1], to: self.report(deviation, of: trial))
     }
 
-    /// Adds a finding, or adds the trials to an earlier one of the same class and anomaly.
-    private func report(_ deviation: Deviation, of trial: Trial, sharedBy members: [Int]) {
+    // MARK: Findings
+
+    private func name(_ deviation: Deviation, of trial: Trial) -> Anomaly {
+        Diagnosis(deviation, of: trial, in: self.profile).anomaly
+    }
+
+    /// Adds a finding unless there is one of the same class and anomaly, and returns its trial.
+    private func report(_ deviation: Deviation, of trial: Trial) -> String {
         let finding = FindingBuilder(
             profile: self.profile,
             trial: trial,
             deviation: deviation,
             volatility: self.references.volatility
         ).build()
-        let earlier = self.findings.firstIndex {
+        let earlier = self.findings.first {
             ($0.class, $0.anomaly) == (finding.class, finding.anomaly)
         }
-        let position =
-            earlier ?? self.findings.count { finding.class != .lasting || $0.class == .lasting }
-        if earlier == nil { self.findings.insert(finding, at: position) }
+        if earlier == nil { self.findings.append(finding) }
+        return (earlier ?? finding).trial
+    }
+
+    private func add(_ members: [Int], to finding: String) {
+        guard let position = self.findings.firstIndex(where: { $0.trial == finding }) else {
+            preconditionFailure("a finding is reported before it gets trials")
+        }
+        let isLasting = self.findings[position].class == .lasting
         for member in members {
             self.findings[position].trials.append(self.trials[member].name)
-            self.trials[member].result = deviation.class == .lasting ? .failed : .passed
-            self.trials[member].finding = self.findings[position].trial
-            self.trials[member].reason = nil
+            self.trials[member].result = isLasting ? .failed : .passed
+            (self.trials[member].finding, self.trials[member].reason) = (finding, nil)
         }
+    }
+
+    private func confirm(_ first: Deviation, of trial: Trial) throws(CheckStopped) -> Deviation? {
+        for _ in 0..<(first.class == .lasting ? Self.repetitionsMax : 1) {
+            if let deviation = try self.repeatTrial(trial, after: first) { return deviation }
+        }
+        return nil
     }
 
     /// Returns the deviation if it repeats.

@@ -18,14 +18,17 @@ final class References {
     /// The result of comparing a play with one copy.
     enum Comparison {
         case match
-        /// No reference has the outcome; this one is the most similar.
-        case mismatch(closest: Play, slots: [Outcome.Slot], scope: OutcomeScope)
+        /// None of the references has the outcome; `closest` is the most similar.
+        case mismatch(closest: Play, slots: [Outcome.Slot], scope: OutcomeScope, all: [Play])
         /// The calls have more orders than are played.
         case unfinished
     }
 
     private(set) var volatility: Volatility
     private(set) var playCount = 0
+    /// Whether a copy has called another region.
+    private(set) var hasCrossedRegions = false
+    private(set) var earlierPlays = EarlierPlays()
     private let profile: JourneyProfile
     private let player: ScriptPlayer
     private var plays: [Script: [Play]] = [:]
@@ -39,7 +42,7 @@ final class References {
         self.profile = profile
         self.player = player
         // The rehearsal succeeded there.
-        self.acceptedCounts = [0: profile.steps.count]
+        self.acceptedCounts = [0: profile.length]
         self.volatility = Volatility(profile, now: now)
     }
 
@@ -49,19 +52,23 @@ final class References {
     func play(_ script: Script) throws(CheckStopped) -> Play {
         var baseline: [Field: Double] = [:]
         if !self.volatility.counters.isEmpty {
-            var calibration = Script(journeyOf: self.profile.steps.count, in: 0)
+            var calibration = Script(journeyOf: self.profile.length, in: 0)
             calibration.wait = script.wait == .usual ? .usual : .long
             baseline = self.volatility.counterValues(in: try self.playOnce(calibration))
         }
         var play = try self.playOnce(script)
-        (play.baseline, play.script) = (baseline, script)
+        play.baseline = baseline
         return play
     }
 
-    private func playOnce(_ script: Script) throws(CheckStopped) -> Play {
+    func playOnce(_ script: Script) throws(CheckStopped) -> Play {
         self.playCount += 1
-        let play = try self.player(script)
+        var play = try self.player(script)
+        play.script = script
         self.volatility.remember(tokensOf: play)
+        play.responses = self.volatility.normalizeResponses(of: play)
+        self.hasCrossedRegions = self.hasCrossedRegions || play.hasCrossedRegions
+        if script.recheckedPlay == nil { self.earlierPlays.add(play) }
         if let region = script.onlyRegion { try self.checkAcceptance(of: play, in: region) }
         return play
     }
@@ -81,15 +88,23 @@ final class References {
         guard count < min(start.count, known), reference.incident == nil else { return }
         throw CheckStopped(
             "\(self.profile.regions[region]) no longer accepts a new customer's "
-                + "\(self.profile.steps[count].name) (\(start[count].problem ?? "")); trials make "
-                + "many calls, so raise any rate limit or stock that they use up"
+                + "\(self.profile.steps[count].name) (\(start[count].problem ?? "")); "
+                + Self.explainRejection(of: start[count])
         )
+    }
+
+    private static func explainRejection(of call: Play.Call) -> String {
+        if call.status == 429 { return "trials make many calls, so raise the service's rate limit" }
+        guard let request = call.requests.last(where: { $0.error != nil }) else {
+            return "its DynamoDB requests do not show why, so read the service's log"
+        }
+        return "its last failed request was \(request.text)"
     }
 
     /// Plays a whole journey in each region that did not accept one of a trial's calls.
     func checkStillWorking(after trial: Play) throws(CheckStopped) {
         let refused = (trial.calls + trial.finals.joined()).filter { !$0.isAccepted && !$0.isHit }
-        let calls = Script(journeyOf: self.profile.steps.count, in: 0).calls
+        let calls = Script(journeyOf: self.profile.length, in: 0).calls
         for region in Set(refused.map(\.plan.region)).sorted() where trial.incident == nil {
             _ = try self.playOnce(Script(reference: calls, in: region, customerCount: 1))
         }
@@ -97,11 +112,11 @@ final class References {
 
     /// Finds the counters and the volatile values of one customer's journey.
     func learn() throws(CheckStopped) {
-        let calls = Script(journeyOf: self.profile.steps.count, in: 0).calls
+        let calls = Script(journeyOf: self.profile.length, in: 0).calls
         let script = Script(reference: calls, in: 0, customerCount: 1)
         let (first, second) = (try self.play(script), try self.play(script))
         self.volatility.learn(from: first, second, findsCounters: true)
-        for region in [0, 1] {
+        for region in self.profile.regions.indices {
             _ = try self.reference(
                 Script(reference: calls, in: region, customerCount: 1),
                 repetition: 1
@@ -128,18 +143,15 @@ final class References {
         throws(CheckStopped) -> Comparison
     {
         var scope = scope
-        let slot = { (call: Play.Call) in
-            Outcome.Slot.call(customer: call.plan.customer, step: call.plan.step)
-        }
         let isFailed = { (call: Play.Call) in
             call.isFailure && self.profile.steps[call.plan.step].isChange
         }
         var (calls, unsure) = ([PlannedCall](), [Int]())
         for call in play.calls
-        where isFailed(call) || call.plan.isHidden || !scope.omitted.contains(slot(call)) {
+        where isFailed(call) || call.plan.isHidden || !scope.omitted.contains(call.slot) {
             calls.append(call.plan)
             guard call.plan.isHidden || isFailed(call) else { continue }
-            if !call.plan.isHidden { scope.omitted.insert(slot(call)) }
+            if !call.plan.isHidden { scope.omitted.insert(call.slot) }
             calls[calls.count - 1].isHidden = true
             unsure.append(calls.count - 1)
         }
@@ -147,9 +159,9 @@ final class References {
         for choice in 0..<1 << min(4, unsure.count) {
             let dropped = unsure.enumerated().filter { choice >> $0.offset & 1 == 1 }.map(\.element)
             let kept = calls.indices.filter { !dropped.contains($0) }.map { calls[$0] }
-            let units = [0, 1].map { customer in
+            let units = [true, false].map { isFirst in
                 // A retry can end before its first try.
-                let own = kept.filter { $0.customer == customer }
+                let own = kept.filter { ($0.customer == Caller.customer) == isFirst }
                 return self.profile.units(
                     of: own.sorted {
                         ($0.step, $0.isHidden ? 0 : 1) < ($1.step, $1.isHidden ? 0 : 1)
@@ -161,9 +173,12 @@ final class References {
             // The play's own order is the likeliest match, and the best one to explain a finding.
             orders += [kept] + all.prefix(Self.ordersMax).map { Array($0.joined()) }
         }
-        let scripts = [0, 1].flatMap { region in
-            orders.map {
-                Script(reference: $0, in: region, customerCount: customerCount).waiting(wait)
+        let used = (play.calls.map(\.plan.region) + [0, 1]).groupedInOrder { $0 }.map { $0[0] }
+        let scripts = used.prefix(2).sorted().flatMap { region in
+            orders.map { order in
+                var script = Script(reference: order, in: region, customerCount: customerCount)
+                (script.wait, script.idleSeconds) = (wait, play.script?.idleSeconds)
+                return script
             }
         }
         return try self.search(scripts, for: play, scope: scope, isComplete: isComplete)
@@ -176,18 +191,14 @@ final class References {
         guard let script = reference.script, !script.calls.isEmpty, !self.profile.hasBackgroundWork
         else { return true }
         let slow = try self.reference(script.waiting(.long), repetition: 0)
-        let outcomes = [reference, slow].map { self.volatility.outcome(of: $0, scope: scope) }
-        return !outcomes[0].differences(from: outcomes[1]).isEmpty
+        return !self.volatility.differences(between: reference, and: slow, scope: scope).isEmpty
     }
 
     private func search(_ scripts: [Script], for play: Play, scope: OutcomeScope, isComplete: Bool)
         throws(CheckStopped) -> Comparison
     {
-        let differences = { (reference: Play) in
-            self.volatility.outcome(of: play, scope: scope).differences(
-                from: self.volatility.outcome(of: reference, scope: scope)
-            )
-        }
+        let differences = { self.volatility.differences(between: play, and: $0, scope: scope) }
+        let scripts = scripts.groupedInOrder { $0 }.map { $0[0] }
         let known = { scripts.flatMap { self.plays[$0, default: []] } }
         if known().contains(where: { differences($0).isEmpty }) { return .match }
         // A slow reference only adds to the usual ones, which have already been repeated.
@@ -207,8 +218,8 @@ final class References {
         guard let closest = results.min(by: { distance($0.slots) < distance($1.slots) }),
             !closest.slots.isEmpty
         else { return .match }
-        return isComplete
-            ? .mismatch(closest: closest.play, slots: closest.slots, scope: scope) : .unfinished
+        guard isComplete else { return .unfinished }
+        return .mismatch(closest: closest.play, slots: closest.slots, scope: scope, all: known())
     }
 }
 

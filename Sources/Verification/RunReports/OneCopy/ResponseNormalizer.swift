@@ -35,6 +35,12 @@ struct ResponseNormalizer {
         ]
     }
 
+    /// Returns the text of a stored attribute; nil if it is a time.
+    func normalize(storedText text: String, of play: Play) -> String? {
+        let replaced = self.replacingNames(in: text, play)
+        return replaced == text && self.isTime(text) ? nil : replaced
+    }
+
     private func normalize(
         _ value: JSONValue,
         at path: String,

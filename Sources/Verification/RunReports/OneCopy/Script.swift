@@ -1,13 +1,15 @@
 /// One call of a script.
 public struct PlannedCall: Hashable, Sendable {
-    /// Another call of the same step, which runs while one of this call's requests waits.
+    /// Another call, which runs while one of this call's requests waits.
     public struct Rival: Hashable, Sendable {
         /// The position of the request that waits, counted from 1.
         public var request: Int
         public var customer: Int
+        public var step: Int
         public var region: Int
     }
 
+    /// The number of a ``Caller``.
     public var customer: Int
     public var step: Int
     public var region: Int
@@ -15,6 +17,8 @@ public struct PlannedCall: Hashable, Sendable {
     public var isHidden = false
     /// The position of the write that fails, counted from 1.
     public var failingWrite: Int?
+    /// Whether the copy is killed before it learns that ``failingWrite`` has failed.
+    public var killsCopy = false
     public var rival: Rival?
 
     public init(customer: Int, step: Int, region: Int) {
@@ -32,6 +36,8 @@ public struct Script: Hashable, Sendable {
         case call(PlannedCall)
         case holdReplication
         case holdIndexes
+        /// Keeps each copy from reaching the other regions, until the calls have ended.
+        case cutCopies
         /// Delivers the held changes to a region, except those of one item.
         ///
         /// The items count from 0, in the order of their tables and keys.
@@ -57,6 +63,10 @@ public struct Script: Hashable, Sendable {
     public var wait = Wait.usual
     /// Whether each region's functions and workers finish before the others' changes arrive.
     public var hasSimultaneousWork = false
+    /// The seconds that pass after the calls, and before the held changes are delivered.
+    public var idleSeconds: Int?
+    /// The ``Play/number`` of an earlier play, whose final reads are all that this one makes.
+    public var recheckedPlay: Int?
 
     init(_ actions: [Action], customerCount: Int = 1) {
         self.actions = actions
@@ -74,6 +84,12 @@ public struct Script: Hashable, Sendable {
         self.onlyRegion = region
     }
 
+    /// Makes the final reads of an earlier play again.
+    init(rechecking play: Play) {
+        self.init([], customerCount: play.script?.customerCount ?? 1)
+        self.recheckedPlay = play.number
+    }
+
     /// Plays a whole journey in one region, with replication running.
     public init(journeyOf stepCount: Int, in region: Int) {
         self.init((0..<stepCount).map { .call(PlannedCall(customer: 0, step: $0, region: region)) })
@@ -82,6 +98,13 @@ public struct Script: Hashable, Sendable {
     var calls: [PlannedCall] {
         self.actions.compactMap { if case .call(let call) = $0 { call } else { nil } }
     }
+
+    /// Whether a rival, a second device or one of the others calls too.
+    var hasSecondCaller: Bool {
+        self.calls.contains { $0.customer != Caller.customer || $0.rival?.customer ?? 0 != 0 }
+    }
+
+    var hasRetry: Bool { self.calls.contains(where: \.isHidden) }
 
     var deliversPart: Bool {
         self.actions.contains { if case .deliver = $0 { true } else { false } }

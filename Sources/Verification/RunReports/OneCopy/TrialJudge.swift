@@ -11,6 +11,8 @@ struct Deviation {
     var slots: [Outcome.Slot] = []
     /// The parts that were compared.
     var scope = OutcomeScope(steps: [])
+    /// An item of an earlier play that another region's customer has replaced.
+    var replacedItem: String?
 
     /// Whether a final read differs, which a cache can cause for a while.
     var dependsOnFinals: Bool {
@@ -24,23 +26,30 @@ struct TrialJudge {
         case same
         case deviates(Deviation)
         case unknown(String)
+        /// The play differs only in what the file does not ask to be checked.
+        case notApplicable(String)
     }
 
     let profile: JourneyProfile
     let references: References
 
+    private static let repetitionReason =
+        "it differs from one copy only as a retry would; to check that, give the step retries: 1"
+
     func judge(_ play: Play, of script: Script) throws(CheckStopped) -> Result {
         if play.incident != nil { return .deviates(Deviation(class: .lasting, play: play)) }
         guard script.wait != .drift else { return self.judgeDrift(play) }
         // A read that wrote something this time is no longer only a read.
-        let changes = self.profile.changes + play.calls.filter(\.hasEffect).map(\.plan.step)
+        let changes =
+            self.profile.steps.indices.filter { self.profile.steps[$0].isChange }
+            + play.calls.filter(\.hasEffect).map(\.plan.step)
         let lasting = OutcomeScope(
             steps: Set(changes.filter { !self.profile.steps[$0].writesOnlyInBackground })
         )
         switch try self.compare(play, of: script, in: lasting) {
         case .match: break
         case .unfinished: return .unknown("its calls have too many orders; shorten the journey")
-        case .mismatch(let closest, let slots, let scope):
+        case .mismatch(let closest, let slots, let scope, let all):
             var deviation = Deviation(
                 class: .lasting,
                 play: play,
@@ -51,12 +60,18 @@ struct TrialJudge {
             var without = lasting
             without.omitted = Set(
                 play.calls.filter { $0.isRefusal && lasting.steps.contains($0.plan.step) }
-                    .map { .call(customer: $0.plan.customer, step: $0.plan.step) }
+                    .map(\.slot)
             )
             if !without.omitted.isEmpty,
                 case .match = try self.compare(play, of: script, in: without)
             {
                 deviation.class = .rejection
+            } else if LastingEffects(play, scope: scope, volatility: self.references.volatility)
+                .areThoseOfOneCopy(among: all)
+            {
+                deviation.class = .transient
+            } else if self.isOnlyRepetition(play, closest: closest, all: all) {
+                return .notApplicable(Self.repetitionReason)
             }
             return .deviates(deviation)
         }
@@ -65,29 +80,47 @@ struct TrialJudge {
             Outcome.Slot.outside($0.service)
         }
         guard repeated.isEmpty else {
+            if play.secondDeviceCall != nil { return .notApplicable(Self.repetitionReason) }
             return .deviates(Deviation(class: .lasting, play: play, slots: repeated))
         }
         if let failed = play.calls.first(where: {
             $0.isFailure && !$0.isHit && lasting.steps.contains($0.plan.step)
         }), script.onlyRegion == nil {
-            return .deviates(
-                Deviation(
-                    class: .rejection,
-                    play: play,
-                    slots: [.call(customer: failed.plan.customer, step: failed.plan.step)]
-                )
-            )
+            return .deviates(Deviation(class: .rejection, play: play, slots: [failed.slot]))
         }
         return try self.judgeReads(play, of: script)
     }
 
+    /// Whether a second device has done no more harm than a retry of its call would.
+    ///
+    /// Only a retry creates the same item twice, or repeats a request that both regions accept. A
+    /// file says with `retries` whether its clients do that.
+    private func isOnlyRepetition(_ play: Play, closest: Play, all references: [Play]) -> Bool {
+        guard let step = play.secondDeviceCall?.plan.step else { return false }
+        let isCreation =
+            step == self.profile.changes.first
+            && closest.calls.contains { $0.plan.step == step && !$0.hasEffect }
+        let hasSecondWinner = play.calls.contains {
+            $0.hasEffect && !$0.isRefusal && closest.call(like: $0)?.isRefusal == true
+        }
+        let hasUsualFinals = references.contains { reference in
+            self.references.volatility
+                .differences(between: play, and: reference, scope: OutcomeScope(steps: []))
+                .allSatisfy { $0.step == nil }
+        }
+        return isCreation || hasUsualFinals && !hasSecondWinner
+    }
+
     private func judgeReads(_ play: Play, of script: Script) throws(CheckStopped) -> Result {
-        // The references of two customers lack the orders that differ only in their reads.
-        guard script.customerCount == 1,
-            case .mismatch(let closest, let slots, let scope) = try self.compare(
+        var all = OutcomeScope(steps: Set(self.profile.steps.indices))
+        all.omitted = Set(play.calls.filter { $0.isHit && $0.isFailure }.map(\.slot))
+            .subtracting(play.calls.filter(\.plan.isHidden).map(\.slot))
+        // The references of two callers lack the orders that differ only in their reads.
+        guard !script.hasSecondCaller,
+            case .mismatch(let closest, let slots, let scope, _) = try self.compare(
                 play,
                 of: script,
-                in: OutcomeScope(steps: Set(self.profile.steps.indices))
+                in: all
             )
         else { return .same }
         let isFresh = slots.contains { slot in
@@ -111,7 +144,7 @@ struct TrialJudge {
     {
         let count = script.customerCount
         let usual = try self.references.compare(play, scope: scope, customerCount: count)
-        guard case .mismatch(let closest, _, let compared) = usual, script.wait != .usual,
+        guard case .mismatch(let closest, _, let compared, _) = usual, script.wait != .usual,
             try self.references.dependsOnWaits(closest, scope: compared)
         else { return usual }
         return try self.references.compare(play, scope: scope, customerCount: count, wait: .long)
@@ -121,9 +154,8 @@ struct TrialJudge {
         var early = play
         early.finals = play.earlyFinals
         let (scope, volatility) = (OutcomeScope(steps: []), self.references.volatility)
-        let slots = volatility.outcome(of: play, scope: scope).differences(
-            from: volatility.outcome(of: early, scope: scope)
-        )
+        early.responses = volatility.normalizeResponses(of: early)
+        let slots = volatility.differences(between: play, and: early, scope: scope)
         return slots.isEmpty
             ? .same
             : .deviates(

@@ -6,7 +6,7 @@ import JSON
 /// A volatile number is first taken relative to its value before the play. If it still differs, a
 /// large one is renamed like an ID, and a small one is not compared.
 struct Volatility {
-    private var normalizer: ResponseNormalizer
+    private(set) var normalizer: ResponseNormalizer
     private var texts: Set<Field> = []
     private(set) var counters: Set<Field> = []
     private(set) var numbers: Set<Field> = []
@@ -16,6 +16,7 @@ struct Volatility {
     private var occurrences: [String: Int] = [:]
 
     private static let smallNumberMax = 1e6
+    private static let idPrefix = "<value "
 
     init(_ profile: JourneyProfile, now: Double) {
         self.normalizer = ResponseNormalizer(profile, now: now)
@@ -24,12 +25,10 @@ struct Volatility {
     mutating func remember(tokensOf play: Play) { self.normalizer.remember(tokensOf: play) }
 
     /// Returns the normalized responses, ordered by their slots; a retry replaces its first try.
-    private func responses(of play: Play) -> [(slot: Outcome.Slot, value: JSONValue)] {
+    func normalizeResponses(of play: Play) -> Outcome {
         let seen = play.calls.filter { !$0.plan.isHidden }
             .sorted { ($0.plan.customer, $0.plan.step) < ($1.plan.customer, $1.plan.step) }
-        let calls = seen.map {
-            (Outcome.Slot.call(customer: $0.plan.customer, step: $0.plan.step), $0)
-        }
+        let calls = seen.map { ($0.slot, $0) }
         let finals = play.finals.enumerated().flatMap { region, reads in
             reads.map {
                 (
@@ -41,7 +40,9 @@ struct Volatility {
                 )
             }
         }
-        return (calls + finals).map { ($0, self.normalizer.normalize($1, of: play)) }
+        return Outcome(
+            entries: (calls + finals).map { ($0, self.normalizer.normalize($1, of: play)) }
+        )
     }
 
     private func leaves(of response: JSONValue, step: Int) -> [Field: [JSONValue]] {
@@ -57,7 +58,7 @@ struct Volatility {
     /// Returns the last value of each counter in a play.
     func counterValues(in play: Play) -> [Field: Double] {
         var values: [Field: Double] = [:]
-        for (slot, response) in self.responses(of: play) {
+        for (slot, response) in play.responses.entries {
             for (field, leaves) in self.leaves(of: response, step: slot.step ?? 0)
             where self.counters.contains(field) {
                 values[field] =
@@ -69,7 +70,7 @@ struct Volatility {
 
     mutating func count(textsOf reference: Play) {
         var texts: Set<String> = []
-        for (_, response) in self.responses(of: reference) {
+        for (_, response) in reference.responses.entries {
             response.forEachLeaf { if let text = $1.string { texts.insert(text) } }
         }
         for text in texts { self.occurrences[text, default: 0] += 1 }
@@ -79,8 +80,8 @@ struct Volatility {
     ///
     /// With `findsCounters`, a differing number may be a counter.
     mutating func learn(from first: Play, _ second: Play, findsCounters: Bool = false) {
-        let others = Outcome(entries: self.responses(of: second))
-        for (slot, response) in self.responses(of: first) {
+        let others = second.responses
+        for (slot, response) in first.responses.entries {
             guard let other = others[slot], other["status"] == response["status"],
                 let step = slot.step
             else { continue }
@@ -112,7 +113,7 @@ struct Volatility {
     func outcome(of play: Play, scope: OutcomeScope) -> Outcome {
         var names: [String: String] = [:]
         var outcome = Outcome()
-        for (slot, response) in self.responses(of: play) where !scope.omitted.contains(slot) {
+        for (slot, response) in play.responses.entries where !scope.omitted.contains(slot) {
             guard let step = slot.step else { continue }
             if case .call = slot, !scope.steps.contains(step) { continue }
             var value = response
@@ -128,6 +129,18 @@ struct Volatility {
         }
         outcome.entries += play.outside.map { (.outside($0.service), .integer($0.count)) }
         return outcome
+    }
+
+    func differences(between play: Play, and other: Play, scope: OutcomeScope) -> [Outcome.Slot] {
+        self.outcome(of: play, scope: scope).differences(
+            from: self.outcome(of: other, scope: scope)
+        )
+    }
+
+    /// Returns the number of a renamed value, given as JSON text; nil for any other value.
+    static func number(ofID text: String) -> Int? {
+        let prefix = "\"" + self.idPrefix
+        return text.hasPrefix(prefix) ? Int(text.dropFirst(prefix.count).dropLast(2)) : nil
     }
 
     private func rename(
@@ -163,7 +176,7 @@ struct Volatility {
             volatile = text
         }
         guard let volatile else { return self.relative(value, field, play) }
-        let name = names[volatile] ?? "<value \(names.count + 1)>"
+        let name = names[volatile] ?? "\(Self.idPrefix)\(names.count + 1)>"
         names[volatile] = name
         return .string(name)
     }

@@ -23,7 +23,7 @@ extension SimulatedCluster {
             while end < held.count, held[end].key == held[start].key { end += 1 }
             let copies = held[start..<end]
             let copiesMax = regions.reduce(0) {
-                $0 + min(self.plan.regions[$1].nodes, self.plan.replicationFactor)
+                $0 + min(self.machines(in: $1).count, self.plan.replicationFactor)
             }
             let timestamp = held[start].record.timestamp
             if copies.count < copiesMax

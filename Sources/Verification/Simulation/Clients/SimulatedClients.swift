@@ -109,6 +109,9 @@ final class SimulatedClients {
     var cacheInterceptor: ((PendingRequest) -> Bool)?
     /// The global endpoint, or nil if clients call regions directly.
     var globalEndpoint: SimulatedGlobalEndpoint?
+    /// The customers that send the requests in place of the clients' own load, until they stop.
+    var customers: SimulatedCustomers?
+    private var customerCallbacks: [UInt64: (RequestOutcome) -> Void] = [:]
     /// Nil until a request fault begins.
     var requestFaults: RequestFaultInjector?
     /// Requests that a slow endpoint is delaying.
@@ -184,7 +187,7 @@ final class SimulatedClients {
     /// Starts the next operation of the open loop.
     func startNextOperation() {
         guard self.isSending else { return }
-        if var generated = self.generator.next() {
+        if self.customers?.isStopped != false, var generated = self.generator.next() {
             let time = self.world.now.since(self.beganAt ?? self.world.now)
             generated.region = self.plan.targetRegion(for: generated.region, after: time)
             if let region = self.globalEndpoint.map({ $0.resolveRegion(for: generated) })
@@ -208,6 +211,18 @@ final class SimulatedClients {
             generated.kind = kind
             self.assignOperationToIdleClient(generated)
         }
+    }
+
+    /// Sends one attempt of a customer; its outcome is nil if every client is busy.
+    func sendForCustomer(
+        _ operation: GeneratedOperation,
+        _ done: @escaping (RequestOutcome?) -> Void
+    ) {
+        guard self.clients[operation.region].contains(where: { !$0.isBusy }) else {
+            return done(nil)
+        }
+        self.customerCallbacks[self.nextRequest] = done
+        self.assignOperationToIdleClient(operation)
     }
 
     private func assignOperationToIdleClient(_ generated: GeneratedOperation) {
@@ -469,6 +484,7 @@ final class SimulatedClients {
         )
         self.countOutcome(outcome, of: pending.generated)
         self.globalEndpoint?.recordOutcome(outcome, in: pending.generated.region)
+        if self.customers != nil { self.customerCallbacks.removeValue(forKey: number)?(outcome) }
         if case .wide(let wide) = pending.generated.kind {
             return self.finishMultiItemRequest(pending, operation: wide, outcome: outcome)
         }
@@ -572,17 +588,5 @@ final class SimulatedClients {
         self.adminCallbacks[number] = done
         machine.requests.append(UnansweredRequest(operation, number: number))
         self.world.enqueue(.operation(operation, .client(RequestID(number))), to: machine)
-    }
-}
-
-extension GeneratedOperation.Kind {
-    var historyKind: OperationKind {
-        switch self {
-        case .put, .conditionalPut: .put
-        case .update: .update
-        case .delete: .delete
-        case .strongGet, .eventualGet: .get
-        case .wide: preconditionFailure("several operations")
-        }
     }
 }

@@ -1,3 +1,4 @@
+import History
 public import Primitives
 
 /// The clients' load: its rate, keys, operation mix and timeouts.
@@ -239,5 +240,17 @@ extension Scenario {
             if source.next() != nil { selected.append(source.count) }
         }
         return selected
+    }
+}
+
+extension GeneratedOperation.Kind {
+    var historyKind: OperationKind {
+        switch self {
+        case .put, .conditionalPut: .put
+        case .update: .update
+        case .delete: .delete
+        case .strongGet, .eventualGet: .get
+        case .wide: preconditionFailure("several operations")
+        }
     }
 }

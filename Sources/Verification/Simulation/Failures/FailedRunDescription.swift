@@ -159,6 +159,7 @@ public struct FailedRunDescription {
             )
         case .apply(let record): self.addReplicatedWrite(record)
         case .responseDropped, .abandoned, .pageRequest, .row, .page, .table, .disassociate,
+            .replicaDeletion, .regions,
             .delivery, .final, .settled,
             .note:
             break

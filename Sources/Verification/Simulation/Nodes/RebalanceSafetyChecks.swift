@@ -5,7 +5,8 @@ import RaftGroups
 
 /// Checks the invariants of replica moves after every turn.
 ///
-/// A move never reduces a partition's in-sync copies. An arriving replica votes only once it has
+/// A move never reduces a partition's in-sync copies, unless the region has too few nodes left.
+/// An arriving replica votes only once it has
 /// the log. A departing one keeps its vote until then, and is erased only after losing it. An
 /// erased replica's ID is never reused, because a new replica cannot know the old one's promises.
 struct RebalanceSafetyChecks {
@@ -126,8 +127,7 @@ struct RebalanceSafetyChecks {
             return "\(world.nodeName(Int(voter.node.index))) votes with \(held.value) of "
                 + "\(needed.value) entries (in-sync replica count)"
         }
-        let initialMembers = world.plan.regions[Int(key.region.rank)].nodes
-        let copies = min(world.plan.replicationFactor, initialMembers)
+        let copies = world.membership.fewestReplicas[Int(key.region.rank)]
         let isSpent = before.members.voters.contains { voter in
             let machine = world.machines[Int(voter.node.index)]
             return !members.voters.contains(voter) && machine.incarnation == voter.incarnation

@@ -21,13 +21,17 @@ extension ScenarioGenerator {
         }
         let region = swarm.randomRegion(in: scenario.plan)
         var members = scenario.plan.nodes(in: region)
+        // Other seeds keep the replica count, which most injected bugs need.
+        let factor = scenario.plan.replicationFactor
+        let membersMin = given.isWild || members.count < factor ? 1 : factor
         let gap = swarm.randomLogUniformDuration(.milliseconds(500), .seconds(15))
         var at = swarm.random.next(below: min(gap, scenario.duration / 2 + 1))
         for _ in 0..<Self.changesMax where at < scenario.duration {
             let change = swarm.randomNodeChange(
                 in: &scenario.plan,
                 region: region,
-                members: members
+                members: members,
+                mayShrink: members.count > membersMin
             )
             // Sometimes the operator cancels a removal.
             let isBrief = change.removalMode == .drained && swarm.random.randomBool(1, outOf: 4)
@@ -55,7 +59,8 @@ extension ScenarioGenerator {
     private mutating func randomNodeChange(
         in plan: inout ClusterPlan,
         region: Int,
-        members: [Int]
+        members: [Int],
+        mayShrink: Bool
     ) -> NodeMembershipChange {
         let layout = plan.layout
         func makeSpareNode(for node: Int, _ random: inout SplitMix64) -> ClusterPlan.SpareNode {
@@ -65,6 +70,7 @@ extension ScenarioGenerator {
         }
         let ring = members.map { layout.members[$0].ringMember }
         let removable = members.filter { node in
+            guard mayShrink else { return false }
             let others = ring.filter { Int($0.node.index) != node }
             return NodeRemovalRejection(
                 from: ring,

@@ -18,6 +18,8 @@ final class SimulatedMembership {
     private var addedAt: [Int: UInt64] = [:]
     /// The groups of each region when it was changed last.
     private(set) var groupsAtChange: [Int: [PartitionID]] = [:]
+    /// For each region, the fewest replicas per partition that its members have ever allowed.
+    private(set) var fewestReplicas: [Int]
     /// The nodes that are permanently stopped.
     private var dead: Set<Int> = []
     private var random: SplitMix64
@@ -29,6 +31,7 @@ final class SimulatedMembership {
         self.layout.members.removeLast(world.plan.spares.count)
         self.knownLayoutVersions = world.layout.members.map { _ in 0 }
         self.changedAt = self.knownLayoutVersions
+        self.fewestReplicas = world.plan.regions.map { min($0.nodes, world.plan.replicationFactor) }
         self.random = SplitMix64(seed: seed ^ 0xCE45_05)
     }
 
@@ -72,6 +75,7 @@ final class SimulatedMembership {
     /// Continues with the members of a cluster that has stopped.
     func restoreLayout(of other: SimulatedMembership) {
         (self.layout, self.addedAt, self.changedAt) = (other.layout, other.addedAt, other.changedAt)
+        self.fewestReplicas = other.fewestReplicas
         self.listed = []
     }
 
@@ -86,12 +90,13 @@ final class SimulatedMembership {
         let after =
             before.filter { !change.removing.contains(Int($0.node.index)) }
             + change.adding.map { self.world.layout.members[$0].ringMember }
-        let copies = self.world.plan.replicationFactor
-        guard NodeRemovalRejection(from: before, to: after, replicationFactor: copies) == nil else {
+        let factor = self.world.plan.replicationFactor
+        guard NodeRemovalRejection(from: before, to: after, replicationFactor: factor) == nil else {
             return false
         }
         guard change.removalMode != .drained, !change.removing.isEmpty else { return true }
         // Safety cannot be determined for a partition whose only copy is on a node that is down.
+        let copies = self.fewestReplicas[region]
         return (copies > 1 || change.removing.allSatisfy { self.world.machines[$0].isAlive })
             && self.world.keepsQuorum(losing: change.removing + lostDisks, in: region)
     }
@@ -110,6 +115,12 @@ final class SimulatedMembership {
         for node in change.removing {
             self.setState(of: node, to: change.removalMode == .gone ? .gone : .leaving)
             if change.removalMode != .drained { self.stopPermanently(node) }
+        }
+        for (rank, fewest) in self.fewestReplicas.enumerated() {
+            let staying = self.layout.members.count {
+                Int($0.region.rank) == rank && $0.state == .member
+            }
+            self.fewestReplicas[rank] = min(fewest, staying)
         }
         self.broadcastClusterLayout(skippingOneIn: 3)
         for node in change.adding { self.world.startSpareNode(self.world.machines[node]) }

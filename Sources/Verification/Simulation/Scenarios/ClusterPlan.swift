@@ -35,6 +35,8 @@ public struct ClusterPlan: Equatable, Sendable {
     public var spares: [SpareNode] = []
     public var replicationFactor = 3
     public var partitionsPerTable = 4
+    /// Whether the nodes choose each table's ID so that it uses every node of its region.
+    public var spreadsNewTables = false
     public var usesHybridClocks = true
     public var durability: Durability = .process
     public var transport: Transport = .values

@@ -46,6 +46,8 @@ public struct Scenario: Equatable, Sendable {
     public var disassociations: [PlannedDisassociation] = []
     /// The global endpoint that clients use.
     public var globalEndpoint: GlobalEndpointPlan?
+    /// The queues, retries and surges of an experiment's load.
+    public var customers: CustomerPlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed

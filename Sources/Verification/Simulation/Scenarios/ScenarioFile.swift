@@ -1,5 +1,6 @@
 import Dax
 public import JSON
+import Placement
 import Primitives
 
 /// Why a scenario cannot be read.
@@ -35,6 +36,7 @@ extension Scenario {
         }
         if let watch = self.timeoutProbe { top["watch"] = watch.json }
         if let routes = self.globalEndpoint { top["routes"] = routes.json }
+        if let customers = self.customers { top["customers"] = JSONValue(encoding: customers) }
         if let bank = self.bank { top["bank"] = bank.json }
         if self.hasVectors { top["vectors"] = true }
         if self.endsWithPowerCut { top["powerCut"] = true }
@@ -91,6 +93,7 @@ extension Scenario {
         if let plan = json["routes"] {
             self.globalEndpoint = try GlobalEndpointPlan(json: plan, regions: regions)
         }
+        self.customers = try CustomerPlan.read(json["customers"], regions: regions)
         if let plan = json["strong"] {
             self.strong = try MRSCTablePlan(json: plan, regions: regions)
         }
@@ -194,6 +197,7 @@ extension ClusterPlan {
             "replicationTail": .integer(self.replicationDelay.tail),
             "time": .integer(self.time.factor), "immediate": .bool(self.isImmediate),
             "minimizesWakeUps": .bool(self.minimizesWakeUps),
+            "spreadsNewTables": .bool(self.spreadsNewTables),
         ]
     }
 
@@ -230,6 +234,7 @@ extension ClusterPlan {
         self.replicationDelay.jitter = json["replicationJitter"]?.uint64 ?? 0
         self.replicationDelay.tail = json["replicationTail"]?.uint64 ?? 0
         self.minimizesWakeUps = json["minimizesWakeUps"] == .bool(true)
+        self.spreadsNewTables = json["spreadsNewTables"] == .bool(true)
         self.isImmediate = json["immediate"] == .bool(true)
         self.time = json["time"]?.uint64.flatMap(TimeScale.init(factor:)) ?? .real
         guard self.links.count == regions.count,
@@ -238,8 +243,10 @@ extension ClusterPlan {
         guard self.clocks.count == self.nodeCount else {
             throw ScenarioError("\"clocks\" needs an entry for each of \(self.nodeCount) nodes")
         }
-        guard (1...64).contains(self.partitionsPerTable), (1...9).contains(self.replicationFactor)
-        else { throw ScenarioError("partitions must be 1 to 64, and copies 1 to 9") }
+        let partitionsMax = PlacementLimits.partitionsPerTableMax
+        guard (1...partitionsMax).contains(self.partitionsPerTable),
+            (1...9).contains(self.replicationFactor)
+        else { throw ScenarioError("partitions must be 1 to \(partitionsMax), and copies 1 to 9") }
     }
 }
 

@@ -18,6 +18,19 @@ extension ScenarioGenerator {
         return plan
     }
 
+    /// Gives each region of every second cluster its own size, even below the replication factor.
+    mutating func varyRegionSizes(in plan: inout ClusterPlan) {
+        guard self.random.randomBool(1, outOf: 2) else { return }
+        let sizes = plan.regions.count > 4 ? [1, 1, 2, 3] : [1, 1, 2, 2, 3, 4, 5]
+        for rank in plan.regions.indices {
+            plan.regions[rank].nodes = self.randomElement(of: sizes)
+        }
+        plan.replicationFactor = self.randomElement(of: [2, 3, 3, 3, 5])
+        plan.spreadsNewTables = true
+        plan.clocks = Array(repeating: ClusterPlan.ClockSetting(), count: plan.nodeCount)
+        self.randomizeClocks(&plan)
+    }
+
     /// Many requests, many keys or large items, and the faults that other seeds lack.
     mutating func addHeavyLoadAndRareFaults(to scenario: inout Scenario, overrides given: Overrides)
     {

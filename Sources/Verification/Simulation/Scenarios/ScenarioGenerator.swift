@@ -103,11 +103,10 @@ public struct ScenarioGenerator: Sendable {
         var faults = self.makeChildGenerator()
         var bends = ScenarioGenerator(seed: seed ^ 0x517A_7104)
         let situation = bends.chooseStressPattern(given)
-        let plan =
+        var plan =
             given.plan ?? situation.map { plans.generateCluster(for: $0) }
-            ?? (given.isStrong
-                ? plans.generateMRSCCluster()
-                : given.isWild ? plans.generateEdgeCaseCluster() : plans.generateCluster())
+            ?? plans.generateCluster(like: given)
+        if given.isWild, given.plan == nil, situation == nil { plans.varyRegionSizes(in: &plan) }
         var scenario = Scenario(
             seed: seed,
             plan: plan,
@@ -248,7 +247,12 @@ public struct ScenarioGenerator: Sendable {
         return link
     }
 
-    private mutating func randomizeClocks(_ plan: inout ClusterPlan) {
+    private mutating func generateCluster(like given: Overrides) -> ClusterPlan {
+        if given.isStrong { return self.generateMRSCCluster() }
+        return given.isWild ? self.generateEdgeCaseCluster() : self.generateCluster()
+    }
+
+    mutating func randomizeClocks(_ plan: inout ClusterPlan) {
         if self.random.randomBool(1, outOf: 4) {
             plan.clockResolution = self.randomElement(of: [1_000_000, 10_000_000])
         }

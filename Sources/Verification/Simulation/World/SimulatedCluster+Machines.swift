@@ -16,6 +16,7 @@ extension SimulatedCluster {
             usesHybridClock: self.plan.usesHybridClocks,
             seed: self.nodeRandom.next()
         )
+        settings.spreadsNewTables = self.plan.spreadsNewTables
         settings.replicationDelay = self.plan.replicationDelay
         settings.distances = RegionDistances(self.plan.links.map { $0.map(\.latency) })
         settings.minimizesWakeUps = self.plan.minimizesWakeUps

@@ -3,7 +3,7 @@ import CommandKit
 import ControlAPI
 import Dashboard
 
-// The result of the current or latest outage under generated traffic.
+// The result of the current or latest outage.
 
 extension TopScreen {
     /// The rows that remain for a heading and one fault, or else for the latest event.

@@ -11,17 +11,17 @@ public enum HistoryCheckCommand {
     public static let all = CommandSpec.parse(
         """
         history check: check a recording for consistency violations and lost writes
-        RECORDING: a folder written by "atoll up --record" or "atoll sim --record", or a file
+        RECORDING: a folder written by "atoll up --record", or a file
         [MORE…]: more files of the same history
         --linearizable: check that each key is linearizable within its region
         --across-regions: check that each key is linearizable across regions, as with MRSC
-        --transactions: check that each region's transactions are strictly serializable
         --lww: check last-writer-wins convergence and list the writes that lost a conflict
         --sessions: check session guarantees, such as read-your-writes and monotonic reads
-        --pages: check that queries and scans return every item once, in order
-        --strict: apply session guarantees to eventually consistent reads too
         --staleness DURATION: fail if any read is more stale than this
         --json: print JSON
+        --transactions: check that each region's transactions are strictly serializable
+        --pages: check that queries and scans return every item once, in order
+        --strict: apply session guarantees to eventually consistent reads too
         $ atoll history check monday # run every applicable check
         $ atoll history check monday --staleness 1s # also limit staleness to 1 s
         $ atoll history check monday --lww --json # selected checks, as JSON

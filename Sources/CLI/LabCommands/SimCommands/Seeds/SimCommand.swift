@@ -10,7 +10,7 @@ import Simulation
 public enum SimCommand {
     public static let all = CommandSpec.parse(
         """
-        sim: run deterministic simulations of whole clusters under faults
+        (sim): test Atoll itself in deterministic simulations of whole clusters
         [TOPOLOGY]: a file, or a built-in name (default: random)
         --seed N: run this seed (default 1)
         --seeds A..B: run these seeds; stop at the first failure

@@ -66,6 +66,12 @@ public struct SimOptions: Sendable {
         (replication backlog), poison (records that always fail a trigger), …
         """
 
+    /// The same options, for a command that accepts them without listing them in its help.
+    static let hiddenScenarioHelp = scenarioHelp.split(separator: "\n").map { line in
+        let synopsis = line.prefix { $0 != ":" }
+        return "(\(synopsis))\(line.dropFirst(synopsis.count))"
+    }.joined(separator: "\n")
+
     public init(_ command: ParsedCommand) throws(UsageError) {
         try self.parseSeeds(command)
         if let name = command.positional(at: 0) {

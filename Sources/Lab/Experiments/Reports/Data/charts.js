@@ -119,6 +119,27 @@ if (report.services?.length) allCharts.splice(outside ? 1 : 0, 0, {
   legend: applicationLegend,
   tell: (row, bin) => row.copy || !isKnown(row.values[bin]) ? row.values[bin] ?? "unknown" : `${count(100 * row.values[bin])} % of the calls`,
 });
+if (report.load?.series?.offered.length) {
+  const { series, step, unit, production } = report.load;
+  const byBin = (values) => Array.from({ length: binCount }, (_, bin) => values[Math.floor(timeOf(bin + 0.5) / step)] ?? null);
+  allCharts.unshift({
+    title: "Goodput",
+    note: `The ${unit} per second${isKnown(production) ? " in production" : ""}. Attempts include the retries.`,
+    limits: () => false,
+    series: [
+      { region: "attempts", values: byBin(series.attempts), style: "stroke: var(--failed)" },
+      { region: "served", values: byBin(series.served), style: "stroke: var(--held)" },
+      { region: "offered", values: byBin(series.offered), style: "stroke: currentColor; stroke-dasharray: 2 3" },
+    ],
+    columns: [["values", "per second"]],
+    show: count,
+    scale: evenScale,
+    tick: count,
+    draw: drawLines,
+    tell: (line, bin) => `${count(line.values[bin])} per second`,
+    heading: "Line",
+  });
+}
 if (timeline.caches?.length) allCharts.push({
   title: "Cache staleness",
   note: "The longest time by which a cache hit was out of date.",

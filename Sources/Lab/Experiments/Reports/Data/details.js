@@ -43,6 +43,7 @@ function change({ value, previousValue, unit, why }) {
   if (difference === 0) return "same";
   const sign = difference > 0 ? "+" : "";
   if (unit === "share") return `${sign}${digits(difference * 100, 2)} points`;
+  if (unit === "ratio") return sign + digits(difference, 1);
   return sign + (unit === "seconds" ? duration(difference) : count(difference));
 }
 

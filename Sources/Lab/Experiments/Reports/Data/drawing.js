@@ -146,9 +146,9 @@ export function drawLines(chart, svg, x, width) {
   const legend = shorten(`┄ ${names.size > 1 ? "limits" : "limit"} ${[...names].join(", ")}`, width - gutter);
   chart.place = (index, bin) => y(chart.series[index].values[bin] ?? 0);
   chart.lines = chart.series.map((line) =>
-    shape("path", { class: "series", style: regionStyle(line.region), d: linePath(line.values, x, y) }));
+    shape("path", { class: "series", style: line.style ?? regionStyle(line.region), d: linePath(line.values, x, y) }));
   build(svg, {}, [
-    drawTicks(scale.ticks, y, width, duration),
+    drawTicks(scale.ticks, y, width, chart.tick ?? duration),
     chart.lines,
     limits.filter(isNear).map((row) =>
       shape("line", { class: "limit", x1: gutter, x2: width, y1: y(row.limitValue), y2: y(row.limitValue) })),

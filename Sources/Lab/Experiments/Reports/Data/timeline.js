@@ -46,14 +46,14 @@ function valuesTable(chart) {
   const when = cursor.bin === null ? "Highest in this run" : `At ${moment(timeOf(cursor.bin))}`;
   const swatch = (attributes) => shape("svg", { class: "key", "aria-hidden": "true" }, shape("path", attributes));
   const isStack = chart.draw === drawLanes;
-  const stroke = (region) => swatch({ class: "series", style: regionStyle(region), d: "M0,5H16" });
+  const stroke = (line) => swatch({ class: "series", style: line.style ?? regionStyle(line.region), d: "M0,5H16" });
   return make("table", {},
     make("caption", {}, when),
     make("thead", {}, make("tr", {}, make("th", { scope: "col" }, chart.heading ?? "Region"), chart.columns.map(([key, title]) =>
       make("th", { scope: "col", class: "number" }, isStack && swatch({ class: key, d: "M0,0H10V10H0Z" }), title)))),
     make("tbody", {}, chart.series.map((line) =>
       make("tr", { class: cursor.bin !== null && line.region === cursor.region && "picked" },
-        make("th", { scope: "row" }, !isStack && stroke(line.region), line.region),
+        make("th", { scope: "row" }, !isStack && stroke(line), line.region),
         chart.columns.map(([key]) => make("td", { class: "number" }, chart.show(value(line, key), key)))))));
 }
 

@@ -7,7 +7,7 @@ import { commandBox } from "report/settings.js";
 /** The words of `Finding.Class.summary`. */
 const classSummaries = {
   lasting: "a lasting result that one copy never gives",
-  transient: "a read differs from one copy for a while",
+  transient: "a response differs from one copy, and leaves no lasting effect",
   refusal: "a call gets an error and leaves no effect",
   drift: "a result changes while only time passes",
 };

@@ -33,10 +33,12 @@ public struct ComparedReport: Sendable {
                 )
             }
         case .set(let report):
-            guard report.kind != .random else {
+            guard !report.kind.isSearch else {
                 throw ReportError(
-                    message: "a random search has no fixed rows to compare",
-                    hint: "Compare runs of the experiment that it saved."
+                    message: "a \(report.kind.rawValue) search has no fixed rows to compare",
+                    hint: report.kind == .random
+                        ? "Compare runs of the experiment that it saved."
+                        : "Compare two of its runs, or sets of --vary production=A,B."
                 )
             }
             self.title = report.title

@@ -13,6 +13,7 @@ struct RegressionTolerance {
         switch self.unit {
         case .seconds: self.isLatency ? 3 * cost + 0.25 : 1.5 * cost + max(2, self.resolution)
         case .count: 2 * cost + 3 * cost.squareRoot() + 2
+        case .ratio: 1.5 * cost
         case .share: cost + min(0.1 + cost / 2, 0.25)
         }
     }

@@ -17,7 +17,7 @@ public struct SettingChart: Sendable {
         let rows = report.rows.filter { !$0.values.isEmpty && $0.verdict != .notApplicable }
         var bySetting = Dictionary(grouping: rows, by: \.setting)
         let groups = rows.compactMap { bySetting.removeValue(forKey: $0.setting) }
-        guard report.kind != .random, groups.count > 1 else { return [] }
+        guard !report.kind.isSearch, groups.count > 1 else { return [] }
         return RunMetric.allCases.compactMap { SettingChart($0, groups: groups) }
     }
 

@@ -68,7 +68,7 @@ public struct SettingRanking: Sendable {
     /// Returns nil unless the set has two settings or more.
     public init?(_ report: RunSetReport) {
         let settings = Self.settings(of: report)
-        guard report.kind != .random, settings.count > 1 else { return nil }
+        guard !report.kind.isSearch, settings.count > 1 else { return nil }
         let passing = settings.filter { $0.verdict == .passed }
         // Dominance with tolerances is not transitive, so only an undominated setting excludes one.
         let top = passing.filter { setting in !passing.contains { $0.dominates(setting) } }

@@ -3,6 +3,8 @@ import JSON
 
 /// One expectation of a run, with its result.
 struct RunCheck: Equatable, Sendable {
+    /// The expectation that `--all-orders` checks.
+    static let oneCopyText = "the results of one copy"
 
     let text: String
     let kind: CheckKind

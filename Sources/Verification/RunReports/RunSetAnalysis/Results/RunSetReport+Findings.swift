@@ -55,7 +55,10 @@ extension RunSetReport {
         }
         return all.groupedInOrder { $0.text }.map { group in
             let names = group.map { $0.row }.joined(separator: ", ")
-            return group.count == finished.count ? group[0].text : "\(names): \(group[0].text)"
+            let isCommon = finished.allSatisfy { row in
+                row.hasTrials || group.contains { $0.row == row.name }
+            }
+            return isCommon ? group[0].text : "\(names): \(group[0].text)"
         }
     }
 }

@@ -2,7 +2,14 @@ public import JSON
 
 /// The results of a set of runs, from which every view is rendered.
 public struct RunSetReport: Equatable, Sendable {
-    public enum Kind: String, Sendable { case scenarios, vary, random }
+    public enum Kind: String, Sendable {
+        case scenarios, vary, random, headroom, test
+
+        /// Whether the results chose the rows, so that they cannot be ranked or compared.
+        public var isSearch: Bool { self == .random || self == .headroom }
+        /// Whether the rows differ in a setting, and not in their faults.
+        public var variesSettings: Bool { self == .vary || self == .headroom }
+    }
 
     public var title: String
     public var kind: Kind
@@ -15,6 +22,10 @@ public struct RunSetReport: Equatable, Sendable {
     public var inconclusiveReason: String?
     /// The details of a random search.
     public var search: JSONValue?
+    /// The result of `--headroom`, which in that search decides the verdict in place of the rows.
+    public var headroom: Headroom?
+    /// What `atoll test` has tested, and what the file gave it no way to test.
+    public var scope: SignOff.Scope?
     /// The comparison of `--baseline`, which decides the exit status of the set.
     public var baseline: BaselineResult?
 
@@ -33,12 +44,19 @@ public struct RunSetReport: Equatable, Sendable {
     }
 
     public var verdict: RunVerdict {
-        let verdict = TestedFaults(self.rows).verdict
-        return RunVerdict(worstOf: [verdict] + (self.inconclusiveReason == nil ? [] : [.notRun]))
+        let verdicts = [
+            self.headroom?.verdict, self.kind == .headroom ? nil : TestedFaults(self.rows).verdict,
+            self.inconclusiveReason == nil ? nil : .notRun,
+        ]
+        return RunVerdict(worstOf: verdicts.compactMap { $0 })
     }
 
     /// The number of rows with each verdict, such as `2 failed, 15 passed`.
     public var reason: String {
+        if let headroom = self.headroom, self.kind == .headroom {
+            return self.inconclusiveReason.map { "\($0). So far: \(headroom.sentence)" }
+                ?? headroom.sentence
+        }
         let words: [(RunVerdict, String)] = [
             (.failed, "failed"), (.inconclusive, "inconclusive"), (.notRun, "not run"),
             (.passed, "passed"), (.notTested, "not tested"), (.notApplicable, "not applicable"),
@@ -48,7 +66,11 @@ public struct RunSetReport: Equatable, Sendable {
             return count == 0 ? nil : "\(count) \(word)"
         }
         let gaps = TestedFaults(self.rows).gaps.sortedNames.joined(separator: ", ")
-        return (counts.isEmpty ? "nothing ran" : counts.joined(separator: ", "))
+        let findingCount = self.signOff?.findings.count ?? 0
+        let findings = "\(findingCount) \(findingCount == 1 ? "finding" : "findings"); "
+        return (findingCount == 0 ? "" : findings)
+            + (self.kind == .test ? "of \(self.rows.count) runs, " : "")
+            + (counts.isEmpty ? "nothing ran" : counts.joined(separator: ", "))
             + (gaps.isEmpty ? "" : "; no other row tested these kinds of fault: \(gaps)")
             + (self.inconclusiveReason.map { "; " + $0 } ?? "")
     }
@@ -67,6 +89,9 @@ public struct RunSetReport: Equatable, Sendable {
             "warnings": JSONValue(encoding: self.warnings),
             "assumptions": JSONValue(encoding: self.assumptions),
         ]
+        json["headroom"] = self.headroom.map(JSONValue.init(encoding:))
+        if let signOff = self.signOff { json = json.addingMembers(JSONValue(encoding: signOff)) }
+        json["scope"] = self.scope.map(JSONValue.init(encoding:))
         json["baseline"] = self.baseline.map(JSONValue.init(encoding:))
         return json
     }
@@ -89,7 +114,7 @@ public struct RunSetReport: Equatable, Sendable {
         try ReportError.checkFormat(of: json)
         self.init(
             title: json["title"]?.string ?? "",
-            kind: try fields.read("kind", as: "scenarios, vary or random") {
+            kind: try fields.read("kind", as: "scenarios, vary, random, headroom or test") {
                 $0.string.flatMap(Kind.init)
             },
             variedNames: json.stringArrayMember("varied"),
@@ -99,6 +124,8 @@ public struct RunSetReport: Equatable, Sendable {
         )
         self.inconclusiveReason = json["inconclusiveReason"]?.string
         self.search = json["search"].flatMap { $0 == .null ? nil : $0 }
+        self.headroom = try fields.optional("headroom")
+        self.scope = try fields.optional("scope")
         // Earlier releases printed a comparison without its source, and never read it again.
         if json["baseline"]?["source"] != nil { self.baseline = try fields.optional("baseline") }
     }

@@ -41,6 +41,9 @@ public struct RunSetRow: Equatable, Sendable {
         return parts.isEmpty ? self.key : parts.joined(separator: " ")
     }
 
+    /// Whether the row has the trials of `--all-orders`, and therefore no metrics.
+    public var hasTrials: Bool { self.runs.contains { $0.findings != nil } }
+
     var isComplete: Bool { self.runs.count >= self.plannedRuns && self.notRunReason == nil }
 
     /// The worst verdict of the runs; a pass needs every planned run.
@@ -98,11 +101,12 @@ public struct RunSetRow: Equatable, Sendable {
 
     /// Returns a metric as tables show it.
     public func text(of metric: RunMetric) -> String {
-        self.runs.isEmpty ? "–" : self.spread(of: metric)?.text ?? "unknown"
+        self.runs.isEmpty || self.hasTrials ? "–" : self.spread(of: metric)?.text ?? "unknown"
     }
 
     /// The number of failed calls, or its range over repeated runs.
     public var failedCallsText: String {
+        guard !self.hasTrials else { return "–" }
         let counts = self.runs.compactMap(\.failedCalls)
         guard counts.count == self.runs.count else { return "unknown" }
         guard let low = counts.min(), let high = counts.max() else { return "–" }

@@ -25,6 +25,8 @@ public struct RunSummary: Equatable, Sendable {
     /// The known metrics.
     public private(set) var metrics: [RunMetric: MetricBounds] = [:]
     let checks: [RunCheck]
+    /// The findings of `--all-orders`; nil for a timed run.
+    public let findings: [RunReport.Finding]?
     /// Nil in the sets of earlier releases.
     let failedCalls: Int?
     let servingRegions, writingRegions: [String]?
@@ -70,9 +72,10 @@ public struct RunSummary: Equatable, Sendable {
         // A baseline must not accept a run that Atoll's own crash spoiled as a known gap.
         let isSpoiled = parts.contains { $0.unplannedExits != nil }
         let checks = isSpoiled && report.verdict == .inconclusive ? [] : report.expectations
-        self.checks = checks.map {
-            RunCheck($0, result: report.effectiveResult(of: $0))
-        }
+        self.checks =
+            checks.map { RunCheck($0, result: report.effectiveResult(of: $0)) }
+            + Self.checks(ofTrials: report)
+        self.findings = report.findings
         self.failedCalls = parts.compactMap(\.failedCalls).max()
         let regions = { (lists: [[String]?]) in
             lists.contains(nil) ? nil : Set(lists.flatMap { $0 ?? [] }).sorted()
@@ -86,13 +89,29 @@ public struct RunSummary: Equatable, Sendable {
         }
         // The set has one line for all rows that lost writes, and one for own expectations.
         let hasLost = self.metrics[.lost]?.low ?? 0 > 0
-        self.warnings = report.warnings.filter { $0.kind != .losses || !hasLost }
-            .map { $0.summary ?? $0.text }
-        self.assumptions = report.assumptions.filter { $0.kind != .ownExpectations }.map(\.text)
+        let minor = (report.findings ?? []).filter { $0.class != .lasting }
+        self.warnings =
+            report.warnings.filter { $0.kind != .losses || !hasLost }.map { $0.summary ?? $0.text }
+            + minor.map { "\($0.headline) (the trial \($0.trial))." }
+        // The assumptions of trials describe what they leave to the timed rows.
+        self.assumptions = report.assumptions.filter {
+            $0.kind != .ownExpectations && report.findings == nil
+        }.map { $0.summary ?? $0.text }
+    }
+
+    /// Gives each lasting anomaly a check, so that a baseline notices a new one beside known ones.
+    private static func checks(ofTrials report: RunReport) -> [RunCheck] {
+        guard let findings = report.findings, report.verdict.isConclusive else { return [] }
+        let anomalies = findings.filter { $0.class == .lasting }.map { finding in
+            RunReport.Check { ($0.text, $0.kind) = ("no anomaly \"\(finding.anomaly)\"", .harm) }
+        }
+        return [RunCheck(.init { $0.text = RunCheck.oneCopyText }, result: report.verdict)]
+            + anomalies.map { RunCheck($0, result: .failed) }
     }
 
     private static func isPartial(_ report: RunReport) -> Bool {
-        report.isInterrupted || (report.runs ?? []).contains { $0.verdict == .inconclusive }
+        report.isInterrupted || report.isIncomplete == true
+            || (report.runs ?? []).contains { $0.verdict == .inconclusive }
             || report.steps.contains { $0.problem != nil || $0.from == nil }
     }
 
@@ -134,7 +153,7 @@ public struct RunSummary: Equatable, Sendable {
     }
 
     var json: JSONValue {
-        self.baselineJSON.addingMembers([
+        var json = self.baselineJSON.addingMembers([
             "audit": .stringOrNull(self.audit?.rawValue), "reason": .string(self.reason),
             "cause": JSONValue(encoding: self.cause), "directory": .string(self.directory),
             "ownExpectations": .bool(self.hasOwnExpectations),
@@ -145,6 +164,8 @@ public struct RunSummary: Equatable, Sendable {
             "servingRegions": JSONValue(encoding: self.servingRegions),
             "writingRegions": JSONValue(encoding: self.writingRegions),
         ])
+        json["findings"] = self.findings.map(JSONValue.init(encoding:))
+        return json
     }
 
     init(_ fields: ReportFields) throws(ReportError) {
@@ -154,6 +175,7 @@ public struct RunSummary: Equatable, Sendable {
         self.directory = json["directory"]?.string ?? ""
         self.clock = try fields.optional("clock") ?? .real
         self.cause = try fields.optional("cause")
+        self.findings = try fields.optional("findings")
         self.otherAuditFailure = try fields.optional("otherAuditFailure")
         self.failedCalls = try fields.optional("failedCalls")
         self.servingRegions = try fields.optional("servingRegions")
