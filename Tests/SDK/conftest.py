@@ -21,7 +21,7 @@ from botocore.config import Config
 from botocore.exceptions import ClientError
 from sweeps import SEED
 
-pytest_plugins = ["timing"]
+pytest_plugins = ["clocks", "timing"]
 
 # The models that botocore loads are millions of objects, which each collection would walk.
 gc.set_threshold(50_000)
@@ -39,6 +39,7 @@ MARKS = {
     "release": "runs in the release tier, and not in CI",
     "ci": "runs in CI although its file is marked for the release tier",
     "computes": "needs neither ports nor prompt scheduling, so CI runs it in the background",
+    "real_time": "runs its experiments on the real clock, and not on the skipping one",
     "dynamic": "needs the dynamically linked binary, as LD_PRELOAD does",
 }
 # These folders have the longest files, which would run alone if they started last.

@@ -178,6 +178,7 @@ def test_a_health_check_does_not_wait_behind_stuck_calls(tmp_path):
         assert "used all its 2 processes" in notices(api.finish())
 
 
+@pytest.mark.real_time
 @pytest.mark.parametrize(("path", "expected"), [("/order", 0), ("/health", 2)])
 def test_the_verdict_names_a_delay_by_the_machine(tmp_path, path, expected):
     api = service(tmp_path, CROWDED, health="/health", env=ENV | {"CROWDED": path})

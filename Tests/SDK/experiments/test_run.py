@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from chromium import browser  # noqa: F401
+from clocks import clock_options
 from conftest import BINARY, ROOT, is_running, wait_until
 from report_page import report_page
 from sweeps import sweep
@@ -64,9 +65,10 @@ def environment(place):
 def run(place, text, *arguments, command="run"):
     """Runs an experiment's text; its exit status and its report."""
     (place / "experiment.yaml").write_text(text)
-    done = subprocess.run(
-        [BINARY, command, "experiment.yaml", "--json", *arguments], cwd=place,
-        env=environment(place), capture_output=True, text=True, timeout=200)
+    with clock_options(text, arguments) as clock:
+        done = subprocess.run(
+            [BINARY, command, "experiment.yaml", "--json", *(clock if command == "run" else []), *arguments],
+            cwd=place, env=environment(place), capture_output=True, text=True, timeout=400)
     print(done.stdout[-3000:], done.stderr[-3000:])
     return done.returncode, json.loads(done.stdout) if done.stdout.startswith("{") else done.stderr
 

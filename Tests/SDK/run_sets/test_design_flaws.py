@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from clocks import clock_options
 from conftest import BINARY, ROOT
 
 PATCHES = Path(__file__).with_name("flaws")
@@ -38,11 +39,13 @@ def copy_shop(folder, flaw=None):
 
 def run_shop(folder, *options):
     """Returns the exit status and the report."""
-    done = subprocess.run(
-        [BINARY, "run", "shop.yaml", *options, "--output", "out"],
-        cwd=folder,
-        env={"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(folder)},
-    )
+    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+    with clock_options() as clock:
+        done = subprocess.run(
+            [BINARY, "run", "shop.yaml", *options, *clock, "--output", "out"],
+            cwd=folder,
+            env={"PATH": path, "HOME": str(folder)},
+        )
     return done.returncode, json.loads((folder / "out/report.json").read_text())
 
 
