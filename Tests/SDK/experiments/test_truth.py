@@ -38,7 +38,8 @@ class Recorded(Cluster):
         return truth.History(self.directory / f"record-{self.starts}")
 
     def report(self):
-        return self.json("report", "--since", "1h", check=False)
+        """Reports a period that begins before any machine's boot."""
+        return self.json("report", "--since", "100000h", check=False)
 
     def get_json(self, port, page):
         with urllib.request.urlopen(f"http://127.0.0.1:{port + self.offset}{page}") as answer:

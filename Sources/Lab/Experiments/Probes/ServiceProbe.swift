@@ -67,7 +67,8 @@ import Topology
         self.nextStart = self.loop.now
         self.timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: tick) {
             // Calls that a stall of this process has missed are not sent in one burst.
-            self.nextStart = max(self.nextStart, self.loop.now - min(self.loop.now, 5 * interval))
+            let now = self.loop.now
+            self.nextStart = max(self.nextStart, now - min(now, 5 * interval))
             while self.nextStart <= self.loop.now {
                 self.nextStart = self.schedule.arrival(after: self.nextStart)
                 self.startRecordedCall()

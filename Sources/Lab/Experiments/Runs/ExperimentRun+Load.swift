@@ -87,7 +87,7 @@ extension ExperimentRun {
             if self.plan.modelsLoad, !exchange(&isAnnounced, with: true) {
                 self.progress.log("waiting for the goodput to recover")
             }
-            let watched = self.loop.now - min(self.loop.now, healedAt)
+            let watched = max(self.loop.now, healedAt) - healedAt
             let next = self.loop.now + max(.seconds(1), watched / Self.analysesPerDoubling)
             while self.loop.now < next, !self.isInterrupted {
                 await self.sleepAndPollTraffic(until: next)

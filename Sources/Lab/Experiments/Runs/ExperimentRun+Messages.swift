@@ -42,8 +42,8 @@ extension ExperimentRun {
         var deadline = self.loop.now + Self.messageDrainTime
         var backlog = "messages kept arriving"
         while self.loop.now < deadline {
-            let progress =
-                await delivery.awaitIdle(atMost: deadline - self.loop.now) { !self.canAudit }
+            let left = deadline - min(deadline, self.loop.now)
+            let progress = await delivery.awaitIdle(atMost: left) { !self.canAudit }
             if case .pending(let reason) = progress {
                 backlog = reason
                 break

@@ -22,8 +22,8 @@ public struct ManualFaultMeasurement {
     {
         let (cluster, reported, routing, since, now) = try MainLoop.run {
             loop throws(ClusterError) in
-            let wall = LocalTimeFormat.now
-            let since = loop.now - min(loop.now, wall - min(wall, start))
+            let (wall, uptime) = (LocalTimeFormat.now, loop.now)
+            let since = uptime - min(uptime, wall - min(wall, start))
             let cluster = try await TestClusterHandle.attach(toCluster: name, on: loop)
             let routing = await cluster.globalEndpointSettings()
             return (cluster, await cluster.fetchLagAndCapacity(), routing, since, loop.now)
