@@ -151,7 +151,7 @@ extension TopologyReader {
         self.checkHosts(fields["hosts"], with: topology.security)
         topology.tables = self.readTableSettings(fields)
         self.readCompatibilityFlags(fields, into: &topology)
-        topology.replication = self.readReplicationDelay(fields["replication"])
+        topology.replication = self.readReplicationDelay(fields["replication"]) ?? .awsTail
         guard self.errors.isEmpty else { return nil }
         topology.assignIDsAndPorts(self.regions, ports: ports, clocks: clocks, hosts: hosts)
         return topology

@@ -59,8 +59,20 @@ extension ReplicationDelay {
 }
 
 extension YAMLConfigReader {
+    /// Reads a preset, a time such as `400ms+300ms`, or a mapping.
+    public mutating func readReplicationDelay(_ node: YAMLNode?) -> ReplicationDelay? {
+        guard let node else { return nil }
+        if case .mapping = node.content { return self.readReplicationMapping(node) }
+        if let delay = try? ReplicationDelay(text: node.text ?? "") { return delay }
+        self.reportError(
+            line: node.line,
+            "replication is \(Self.describeNode(node)); expected \(ReplicationDelay.forms)"
+        )
+        return nil
+    }
+
     /// Reads `{delay: 400ms, jitter: 300ms, tail: 100ms}`.
-    public mutating func readReplicationMapping(_ node: YAMLNode) -> ReplicationDelay {
+    private mutating func readReplicationMapping(_ node: YAMLNode) -> ReplicationDelay {
         let fields = self.readFields(node, of: "replication", known: TopologyReader.replicationKeys)
         return ReplicationDelay(
             delay: self.readDuration(fields?["delay"], of: "delay of replication") ?? 0,
@@ -72,16 +84,4 @@ extension YAMLConfigReader {
 
 extension TopologyReader {
     static let replicationKeys = ["delay", "jitter", "tail"]
-
-    mutating func readReplicationDelay(_ node: YAMLNode?) -> ReplicationDelay {
-        guard let node else { return .awsTail }
-        guard let text = node.text else { return self.readReplicationMapping(node) }
-        if let preset = ReplicationDelay.presets[text] { return preset }
-        self.reportError(
-            line: node.line,
-            "replication is \(Self.describeNode(node)); expected aws, aws-tail, none, or a "
-                + "mapping such as {delay: 400ms, jitter: 300ms}"
-        )
-        return .none
-    }
 }

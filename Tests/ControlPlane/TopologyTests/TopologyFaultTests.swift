@@ -304,8 +304,8 @@ struct TopologyFaultTests {
         ),
         FaultCase(
             head + "replication: slow",
-            "2: replication is 'slow'; expected aws, aws-tail, none, or a mapping such as "
-                + "{delay: 400ms, jitter: 300ms}"
+            "2: replication is 'slow'; expected aws-tail, aws, none, 400ms or 400ms+300ms, "
+                + "at most 60s"
         ),
         FaultCase(
             head + "replication: {delay: 2m}",
