@@ -406,13 +406,12 @@ let controlPlane = folder(
             ["Compression", "ControlAPI", "HTTP", "JSON", "Primitives"],
             files: "Page"
         ),
-        module("DemoCatalog", ["CommandKit", "EventLoop", "JSON", "Primitives", "YAML"]),
         module(
             "ClusterReports",
             [
                 "CommandKit", "ControlAPI", "DNSFailover", "Dashboard", "EventLoop",
-                "ExperimentMetrics",
-                "History", "JSON", "OperatingSystem", "Primitives", "RunReports", "UserText",
+                "ExperimentMetrics", "History", "JSON", "OperatingSystem", "Placement",
+                "Primitives", "RunReports", "UserText",
             ]
         ),
         module(
@@ -452,7 +451,6 @@ let controlPlane = folder(
             ["CommandKit", "ControlAPI", "ControlServer", "EventLoop", "HTTP", "JSON"]
         ),
         tests("DashboardTests", ["ControlAPI", "Dashboard", "JSON"]),
-        tests("DemoCatalogTests", ["CommandKit", "DemoCatalog", "EventLoop", "JSON"]),
         tests(
             "FaultModelTests",
             ["ClusterFiles", "ControlAPI", "FaultModel", "HTTP", "JSON", "Primitives", "Topology"]
@@ -547,7 +545,7 @@ let processes = folder(
             [
                 "AWSServiceHosts", "ClusterFiles", "ClusterProcesses", "ClusterReports",
                 "CommandKit", "ControlAPI", "ControlServer", "DNSFailover", "Dashboard",
-                "DemoCatalog", "EventLoop", "ExperimentMetrics", "FaultModel", "Faults", "Gateway",
+                "EventLoop", "ExperimentMetrics", "FaultModel", "Faults", "Gateway",
                 "HTTP", "History", "JSON", "LoadEngine", "OperatingSystem", "Overload", "Placement",
                 "Primitives", "RunReports", "Telemetry", "Timeline", "Topology", "Tracing",
                 "UserText",
@@ -651,8 +649,8 @@ let lab = folder(
         module(
             "Demos",
             [
-                "ClusterFiles", "CommandKit", "DemoCatalog", "DemoScripts", "EventLoop",
-                "Experiments", "JSON", "LabKit", "OperatingSystem", "Primitives", "RunReports",
+                "ClusterFiles", "CommandKit", "ControlAPI", "ControlServer", "Dashboard",
+                "DemoScripts", "EventLoop", "Experiments", "HTTP", "JSON", "LabKit", "Primitives",
                 "Topology",
             ],
             files: "Data"
@@ -669,9 +667,10 @@ let lab = folder(
         module(
             "DemoScripts",
             [
-                "CommandKit", "ControlAPI", "DataModel", "DemoCatalog", "DynamoAPI", "EventLoop",
-                "Expressions", "FaultModel", "GlobalReplication", "JSON", "LabKit", "NodeCore",
-                "Primitives", "RunReports", "Simulation", "Topology", "UserText", "YAML",
+                "Catalog", "ClusterReports", "CommandKit", "ControlAPI", "DataModel", "DynamoAPI",
+                "EventLoop", "Expressions", "FaultModel", "GlobalReplication", "HTTP", "JSON",
+                "LabKit", "NodeCore", "PartitionStore", "Placement", "Primitives", "Raft",
+                "RaftGroups", "RunReports", "Simulation", "Topology", "UserText", "YAML",
             ]
         ),
         module(
@@ -724,7 +723,7 @@ let lab = folder(
             "ExperimentsTests",
             [
                 "Checkers", "ClusterCommands", "CommandKit", "ControlAPI", "DNSFailover",
-                "Dashboard", "DataCommands", "DemoCatalog", "ExperimentMetrics", "Experiments",
+                "Dashboard", "DataCommands", "ExperimentMetrics", "Experiments",
                 "FaultModel", "History", "JSON", "LabCommands", "LabKit", "Primitives",
                 "RunReports", "RunSets", "ServiceRouting", "Simulation", "Topology",
             ]
@@ -783,18 +782,18 @@ let cli = folder(
             "LabCommands",
             [
                 "AWSServices", "Checkers", "ClusterFiles", "CommandKit", "ControlAPI",
-                "ControlServer", "DNSFailover", "Dashboard", "DemoCatalog", "DemoScripts", "Demos",
+                "ControlServer", "DNSFailover", "Dashboard", "DemoScripts", "Demos",
                 "Emulators", "EventLoop", "ExperimentMetrics", "Experiments", "Explore",
                 "ExploreAnalysis", "Functions", "HTTP", "History", "JSON", "LabKit",
                 "OperatingSystem", "Placement", "Primitives", "Redaction", "RunReports", "RunSets",
-                "Simulation", "SkippingClock", "TableTemplates", "Topology", "UserText",
+                "Simulation", "SkippingClock", "TableTemplates", "Topology", "UserText", "YAML",
             ]
         ),
         executable(
             "atoll",
             [
                 "AWSServices", "Agent", "ClusterCommands", "ClusterFiles", "CommandKit",
-                "DataCommands", "Dax", "DaxHost", "DemoCatalog", "DynamoAPI", "Emulators",
+                "DataCommands", "Dax", "DaxHost", "Demos", "DynamoAPI", "Emulators",
                 "EventLoop", "Experiments", "Functions", "Gateway", "JSON", "LabCommands",
                 "NodeHost", "OperatingSystem", "Primitives", "RequestFaults", "SQLShell",
                 "Services", "SkippingClock", "Supervisor", "TableJobs", "Topology", "UserText",

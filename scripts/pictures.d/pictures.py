@@ -119,7 +119,7 @@ def demo(studio: Studio) -> bytes:
     studio.visit("demos", present="1")
     for name in ("Start: Half a transaction", "Run", "Deliver"):
         studio.click(name)
-    studio.wait_for("has arrived")
+    studio.wait_for("money=60, money=0")
     studio.wait_for("1 pending")
     return studio.crop(768)
 
@@ -143,9 +143,24 @@ def space_time(studio: Studio) -> bytes:
     return bytes(studio.tab.locator(".space-time").screenshot())
 
 
+def futures(studio: Studio) -> bytes:
+    command = [os.environ["ATOLL_BINARY"], "play"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            assert process.stdout is not None
+            studio.tab.set_viewport_size({"width": 1_100, "height": 900})
+            studio.tab.goto(process.stdout.readline().split()[1])
+            for name in ("Add 1 in", "Go back, and wait", "Compare the two"):
+                studio.click(name)
+            studio.wait_for("Two futures, both")
+            return bytes(studio.tab.locator("#play-futures").screenshot())
+        finally:
+            process.terminate()
+
+
 PICTURES = {
     take.__name__.replace("_", "-"): take
-    for take in (first_screen, outage, ring, item, demo, replay, space_time)
+    for take in (first_screen, outage, ring, item, demo, replay, space_time, futures)
 }
 
 

@@ -48,6 +48,7 @@ import TableJobs
             (CostCommand.all, CostCommand.run),
             (CampaignCommand.all, CampaignCommand.run),
             (DemoCommand.all, DemoCommand.run),
+            (PlayCommand.all, PlayCommand.run),
             (ExampleCommand.all, ExampleCommand.run),
             (TablesCommand.all, TablesCommand.run),
             (SimCommand.all, SimCommand.run),

@@ -71,6 +71,7 @@ enum VersionAndHelpCommands {
         case "SHELL": return ["bash", "fish", "zsh"]
         case "EXPERIMENT": return ExperimentCommands.names
         case "DEMO": return DemoCommand.names
+        case "SOURCE": return PlayCommand.names
         case "EXAMPLE": return ExampleCommand.names
         case "TOPOLOGY": return TopologyFiles.standard.names
         case "REGION", "NODE", "TARGET", "A", "B":

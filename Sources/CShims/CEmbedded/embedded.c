@@ -905,14 +905,20 @@ END
 BEGIN("python-hooks/startup.py")
 #embed "../../../scripts/python/pytest_atoll/sdk_hooks/startup.py"
 END
-BEGIN("demos/actions.yaml")
-#embed "../../Lab/Demos/Data/actions.yaml"
-END
 BEGIN("demos/stale-read.yaml")
 #embed "../../Lab/Demos/Data/stale-read.yaml"
 END
+BEGIN("demos/lost-update.yaml")
+#embed "../../Lab/Demos/Data/lost-update.yaml"
+END
+BEGIN("demos/clock-skew.yaml")
+#embed "../../Lab/Demos/Data/clock-skew.yaml"
+END
 BEGIN("demos/cut-and-heal.yaml")
 #embed "../../Lab/Demos/Data/cut-and-heal.yaml"
+END
+BEGIN("demos/half-a-transaction.yaml")
+#embed "../../Lab/Demos/Data/half-a-transaction.yaml"
 END
 BEGIN("demos/lose-a-region.yaml")
 #embed "../../Lab/Demos/Data/lose-a-region.yaml"
@@ -953,35 +959,26 @@ END
 BEGIN("demos/retry-storm.yaml")
 #embed "../../Lab/Demos/Data/retry-storm.yaml"
 END
-BEGIN("demo-files/causal-order.yaml")
-#embed "../../Lab/Demos/Data/files/causal-order.yaml"
+BEGIN("demos/causal-order.yaml")
+#embed "../../Lab/Demos/Data/causal-order.yaml"
 END
-BEGIN("demo-files/clock-skew.yaml")
-#embed "../../Lab/Demos/Data/files/clock-skew.yaml"
+BEGIN("demos/delete-or-update.yaml")
+#embed "../../Lab/Demos/Data/delete-or-update.yaml"
 END
-BEGIN("demo-files/delete-or-update.yaml")
-#embed "../../Lab/Demos/Data/files/delete-or-update.yaml"
+BEGIN("demos/monotonic-reads.yaml")
+#embed "../../Lab/Demos/Data/monotonic-reads.yaml"
 END
-BEGIN("demo-files/half-a-transaction.yaml")
-#embed "../../Lab/Demos/Data/files/half-a-transaction.yaml"
+BEGIN("demos/read-after-write.yaml")
+#embed "../../Lab/Demos/Data/read-after-write.yaml"
 END
-BEGIN("demo-files/lost-update.yaml")
-#embed "../../Lab/Demos/Data/files/lost-update.yaml"
+BEGIN("demos/read-your-writes.yaml")
+#embed "../../Lab/Demos/Data/read-your-writes.yaml"
 END
-BEGIN("demo-files/monotonic-reads.yaml")
-#embed "../../Lab/Demos/Data/files/monotonic-reads.yaml"
+BEGIN("demos/two-winners.yaml")
+#embed "../../Lab/Demos/Data/two-winners.yaml"
 END
-BEGIN("demo-files/read-after-write.yaml")
-#embed "../../Lab/Demos/Data/files/read-after-write.yaml"
-END
-BEGIN("demo-files/read-your-writes.yaml")
-#embed "../../Lab/Demos/Data/files/read-your-writes.yaml"
-END
-BEGIN("demo-files/two-winners.yaml")
-#embed "../../Lab/Demos/Data/files/two-winners.yaml"
-END
-BEGIN("demo-files/write-skew.yaml")
-#embed "../../Lab/Demos/Data/files/write-skew.yaml"
+BEGIN("demos/write-skew.yaml")
+#embed "../../Lab/Demos/Data/write-skew.yaml"
 END
 BEGIN("handout/handout.css")
 #embed "../../Lab/Demos/Data/handout/handout.css"
@@ -997,6 +994,42 @@ BEGIN("handout/orders.js")
 END
 BEGIN("handout/parts.js")
 #embed "../../Lab/Demos/Data/handout/parts.js"
+END
+BEGIN("play/actions.js")
+#embed "../../Lab/Demos/Data/play/actions.js"
+END
+BEGIN("play/controls.js")
+#embed "../../Lab/Demos/Data/play/controls.js"
+END
+BEGIN("play/futures.js")
+#embed "../../Lab/Demos/Data/play/futures.js"
+END
+BEGIN("play/history.js")
+#embed "../../Lab/Demos/Data/play/history.js"
+END
+BEGIN("play/index.html")
+#embed "../../Lab/Demos/Data/play/index.html"
+END
+BEGIN("play/lessons.js")
+#embed "../../Lab/Demos/Data/play/lessons.js"
+END
+BEGIN("play/main.js")
+#embed "../../Lab/Demos/Data/play/main.js"
+END
+BEGIN("play/panels.js")
+#embed "../../Lab/Demos/Data/play/panels.js"
+END
+BEGIN("play/play.css")
+#embed "../../Lab/Demos/Data/play/play.css"
+END
+BEGIN("play/session.js")
+#embed "../../Lab/Demos/Data/play/session.js"
+END
+BEGIN("play/stage.js")
+#embed "../../Lab/Demos/Data/play/stage.js"
+END
+BEGIN("play/statements.js")
+#embed "../../Lab/Demos/Data/play/statements.js"
 END
     {0, 0},
 };

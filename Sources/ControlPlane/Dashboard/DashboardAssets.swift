@@ -56,15 +56,17 @@ public enum DashboardAssets {
         }.joined()
         let head =
             more + styles + self.renderImportMap("{\"atoll/\": \"\(self.folder)\"}", nonce: nonce)
+        return (self.renderTemplate(head: Array(head.utf8)), self.makeHeaderLines(nonce: nonce))
+    }
+
+    /// Returns the headers of a served page, whose policy allows only its own files and requests.
+    public static func makeHeaderLines(nonce: String) -> String {
         let policy =
             "default-src 'none'; script-src 'self' 'nonce-\(nonce)'; style-src 'self'; "
             + "img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'; "
             + "frame-ancestors 'none'"
-        return (
-            self.renderTemplate(head: Array(head.utf8)),
-            "\r\nContent-Security-Policy: \(policy)\r\nCache-Control: no-store"
-                + "\r\nReferrer-Policy: no-referrer\r\nX-Content-Type-Options: nosniff"
-        )
+        return "\r\nContent-Security-Policy: \(policy)\r\nCache-Control: no-store"
+            + "\r\nReferrer-Policy: no-referrer\r\nX-Content-Type-Options: nosniff"
     }
 
     private static func renderImportMap(_ imports: String, nonce: String) -> String {

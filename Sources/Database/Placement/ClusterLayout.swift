@@ -54,6 +54,10 @@ public struct ClusterLayout: Sendable {
     public var former: [RegionID]
     /// Rises with every change.
     public var version: UInt64
+    /// The points of each node on its ring.
+    ///
+    /// No disk stores it, and stored partitions depend on it, so only a simulation may change it.
+    public var tokensPerNode: Int = PlacementLimits.tokensPerNode
 
     public init(
         regions: [String],
@@ -95,14 +99,16 @@ public struct ClusterLayout: Sendable {
     /// Returns a region's ring after rebalancing to this layout completes.
     public func ring(of region: RegionID) -> HashRing {
         HashRing(
-            self.members.filter { $0.region == region && $0.state == .member }.map(\.ringMember)
+            self.members.filter { $0.region == region && $0.state == .member }.map(\.ringMember),
+            tokensPerNode: self.tokensPerNode
         )
     }
 
     /// The ring with which a region began.
     public func initialRing(of region: RegionID) -> HashRing {
         HashRing(
-            self.members.filter { $0.region == region && $0.isInitialMember }.map(\.ringMember)
+            self.members.filter { $0.region == region && $0.isInitialMember }.map(\.ringMember),
+            tokensPerNode: self.tokensPerNode
         )
     }
 

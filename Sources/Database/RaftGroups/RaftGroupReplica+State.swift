@@ -130,6 +130,8 @@ public struct RaftReplicaView: Sendable {
     public var isLeader: Bool
     public var isLeaderReady: Bool
     public var leader: ReplicaID?
+    /// The candidate that the replica has voted for in its term.
+    public var vote: ReplicaID?
     public var commit: LogIndex
     public var applied: LogIndex
     public var base: LogPosition
@@ -149,6 +151,7 @@ public struct RaftReplicaView: Sendable {
         self.isLeader = group.raft.isLeader
         self.isLeaderReady = group.isReadyLeader
         self.leader = group.raft.leader
+        self.vote = group.raft.votedFor
         self.commit = group.raft.commitIndex
         self.applied = group.raft.appliedIndex
         self.base = ends.base

@@ -24,7 +24,7 @@ import Timeline
     /// Lazy, because the hosts read the cluster's directory, which the start must prepare first.
     private(set) lazy var services = AWSServiceRouter.make(self.faults)
     private(set) var server: HTTPServer?
-    let parseFault: UpCommand.FaultParser
+    let plugins: SupervisorPlugins
     let remote: RemoteAPISettings?
     private let project: (any StartupProject)?
 
@@ -32,9 +32,9 @@ import Timeline
         _ cluster: ClusterContext,
         remote: RemoteAPISettings?,
         project: (any StartupProject)?,
-        parseFault: @escaping UpCommand.FaultParser
+        plugins: SupervisorPlugins
     ) {
-        (self.cluster, self.remote, self.parseFault) = (cluster, remote, parseFault)
+        (self.cluster, self.remote, self.plugins) = (cluster, remote, plugins)
         self.project = project
         self.processes = ClusterProcessManager(cluster)
         self.telemetry = Telemetry(self.processes)

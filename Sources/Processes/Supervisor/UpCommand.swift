@@ -1,7 +1,7 @@
 public import ClusterFiles
 import ClusterProcesses
 public import CommandKit
-public import ControlAPI
+import ControlAPI
 import EventLoop
 import OperatingSystem
 import Primitives
@@ -11,22 +11,19 @@ import UserText
 
 /// Runs `atoll up`, in the foreground or as a detached process.
 public struct UpCommand {
-    /// Converts the arguments after `atoll fault` to a request.
-    public typealias FaultParser = @Sendable ([String]) throws(ClusterError) -> FaultRequest
-
     let command: ParsedCommand
     let console: Console
-    let parseFault: FaultParser
+    let plugins: SupervisorPlugins
     let projects: any StartupProject.Type
 
     public init(
         command: ParsedCommand,
         console: Console,
         projects: any StartupProject.Type,
-        parseFault: @escaping FaultParser
+        plugins: SupervisorPlugins
     ) {
         (self.command, self.console) = (command, console)
-        (self.projects, self.parseFault) = (projects, parseFault)
+        (self.projects, self.plugins) = (projects, plugins)
     }
 
     /// Rejects options that contradict a snapshot; call this before the snapshot is installed.
@@ -305,7 +302,7 @@ public struct UpCommand {
         remote: RemoteAPISettings?,
         project: (any StartupProject)?
     ) throws(ClusterError) -> Int32 {
-        let (style, parseFault) = (self.console.style, self.parseFault)
+        let (style, plugins) = (self.console.style, self.plugins)
         defer {
             if self.command.hasOption("--local") {
                 TemporaryDataDirectory.remove(ClusterDirectory.root)
@@ -320,7 +317,7 @@ public struct UpCommand {
                 cluster,
                 remote: remote,
                 project: project,
-                parseFault: parseFault
+                plugins: plugins
             )
             .run()
         }

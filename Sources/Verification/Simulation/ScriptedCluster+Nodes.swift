@@ -80,6 +80,11 @@ extension ScriptedCluster {
         self.world.breakConnection(self.world.pathIndex(from: from, to: to), discardingFrames: true)
     }
 
+    /// Holds back the messages from one node to another, including those in flight.
+    public func stallLink(from: Int, to: Int, for span: Nanoseconds) {
+        self.world.stallLink(self.world.pathIndex(from: from, to: to), until: self.now + span)
+    }
+
     /// Sets the latency from one node to another, or restores the planned one if nil.
     public func setLatency(from: Int, to: Int, _ latency: Nanoseconds?) {
         let path = self.world.pathIndex(from: from, to: to)

@@ -116,8 +116,13 @@ public final class ScriptedCluster: SimulationObserver {
         in region: Int,
         timeout: Nanoseconds
     ) -> Reply {
-        guard let machine = self.world.nextHealthyMachine(in: region) else { return .unavailable }
-        return self.send(operation, toNode: machine.index, timeout: timeout)
+        guard let node = self.routeRequest(in: region) else { return .unavailable }
+        return self.send(operation, toNode: node, timeout: timeout)
+    }
+
+    /// Returns the node to which the gateway sends a region's next request; nil if none runs.
+    public func routeRequest(in region: Int) -> Int? {
+        self.world.nextHealthyMachine(in: region)?.index
     }
 
     /// Sends a request to one node, and advances time until the response or the timeout.

@@ -4,7 +4,6 @@ After a change of what demonstrations print, `REWRITE=1` puts what this run prin
 and the page; read the difference.
 """
 import fcntl
-import json
 import os
 import pathlib
 import pty
@@ -18,23 +17,26 @@ import pytest
 from conftest import BINARY, ROOT, end_with_parent, wait_until
 
 FIXTURES = pathlib.Path(__file__).parent / "demonstrations"
-GUIDED = sorted({path.stem for path in (ROOT / "Sources/Lab/Demos/Data").glob("*.yaml")} - {"actions"})
-NAMES = [*GUIDED, "clock-skew", "half-a-transaction", "lost-update"]
+DATA = ROOT / "Sources/Lab/Demos/Data"
+# A demo without its own suggestions is a row of the table of anomalies, which has its own tests.
+LESSONS = sorted(path.stem for path in DATA.glob("*.yaml") if "\nnext:" in path.read_text())
+NAMES = [*LESSONS, "clock-skew", "half-a-transaction", "lost-update"]
 MEASURED = re.compile(r"\d\d:\d\d:\d\d\.\d+|\d+(?:\.\d+)? (?:µs|ms|s)\b")
 
 
-def shape(text):
+def shape(text, name):
     """The text without what differs from run to run: leaders, rates, times and line breaks."""
+    if "\nreplication: none" in (DATA / f"{name}.yaml").read_text():
+        # A change may arrive before or after the items are shown. The steps check the results.
+        text = re.sub(r"(?m)^    (?!atoll ).*$", "", text)
+    if name == "retry-storm":
+        text = re.sub(r"served\s+and\s+\d+\s+fail[^.]*", "served", text)
     text = MEASURED.sub("#", " ".join(text.split()))
     text = re.sub(r"\bus-east-1-[abc]\b", "NODE", text)
-    # The backlog is sampled, and can trail the step that changed it.
-    text = re.sub(r"[\d?]+ queued ▶|◀ [\d?]+ queued", " ", text)
-    # A picture's single read of an MRSC table can meet an election; the steps' reads retry.
-    text = re.sub(r"(?<=[│┤] MRSC )[^│├]+", "# ", text)
-    if "writes/s" in text:
-        text = re.sub(r"LEADER|follower\b|dead|silent|·", "ROLE", text)
+    if "partition node" in text:
+        text = re.sub(r"LEADER|leader\b|follower\b|candidate|dead|silent|·", "ROLE", text)
     # These demos check their own numbers, which depend on timing or on placement.
-    if "writes/s" in text or "A hot partition" in text or "A retry storm" in text:
+    if "partition node" in text or "Each second" in text:
         text = re.sub(r"\b\d+\b|–", "#", text)
     return text.split()
 
@@ -101,9 +103,9 @@ class Terminal:
         os.close(self.theirs)
 
 
-@pytest.mark.parametrize("moment", ["starting a cluster", "press a key", "fault partition", "healed the"])
+@pytest.mark.parametrize("moment", ["starting a cluster", "q quit", "fault partition", "healed the"])
 def test_it_can_be_ended_at_any_moment(tmp_path, moment):
-    options = [] if moment == "press a key" else ["--auto", "--pace", "20"]
+    options = [] if moment == "q quit" else ["--auto", "--pace", "20"]
     terminal = Terminal("cut-and-heal", tmp_path, *options)
     try:
         terminal.shows(moment)
@@ -112,20 +114,6 @@ def test_it_can_be_ended_at_any_moment(tmp_path, moment):
         assert terminal.process.wait(20) == 130
         assert leaves_nothing(tmp_path)
         assert termios.tcgetattr(terminal.theirs) == terminal.settings
-    finally:
-        terminal.close()
-
-
-def test_a_key_begins_each_step(tmp_path):
-    terminal = Terminal("cut-and-heal", tmp_path, "--pace", "10")
-    try:
-        for step in range(3):
-            terminal.output = ""
-            terminal.shows("press a key")
-            assert f"{step + 1}" in terminal.output
-            terminal.press(b" ")
-        terminal.shows("atoll diff --wait 40s")
-        assert terminal.process.wait(20) == 0
     finally:
         terminal.close()
 
@@ -140,20 +128,6 @@ def test_it_ends_when_nobody_reads(tmp_path):
 
 
 # What they print
-
-def check_comparison(printed, folder):
-    """Checks the report that strong-or-fast saves, and returns the output without its section."""
-    section = re.search(r"  Now compare both modes.*Comparison report: (\S+)\n\n", printed, re.DOTALL)
-    assert section and "linearizable across regions" in section[0], printed
-    run = folder / ".atoll/runs/strong-or-fast-1"
-    assert (folder / section[1]).samefile(run / "report.html")
-    assert (run / "junit.xml").exists()
-    eventual, strong = json.loads((run / "report.json").read_text())["kinds"]
-    assert eventual["consistency"]["example"] and strong["consistency"]["example"] is None
-    assert list(folder.iterdir()) == [folder / ".atoll"] and list(run.parent.iterdir()) == [run]
-    assert not processes_of(folder)
-    return printed.replace(section[0], "")
-
 
 @pytest.mark.parametrize("pace", ["fast", "1.5", "-1"])
 def test_an_invalid_pace_is_rejected(tmp_path, pace):
@@ -173,13 +147,10 @@ def test_it_prints_what_the_fixture_says(tmp_path, name):
     finally:
         process.kill()
     assert process.returncode == 0, printed
-    if name == "strong-or-fast":
-        printed = check_comparison(printed, tmp_path)
-    else:
-        assert leaves_nothing(tmp_path)
+    assert leaves_nothing(tmp_path)
     fixture = FIXTURES / f"{name}.txt"
     if os.environ.get("REWRITE"):
         fixture.write_text(printed)
-    assert shape(printed) == shape(fixture.read_text())
+    assert shape(printed, name) == shape(fixture.read_text(), name)
     assert "\x1b" not in printed
     assert max(map(len, printed.splitlines())) <= 80

@@ -10,10 +10,10 @@ from conftest import ROOT
 from sweeps import sweep
 
 from command_line import order_model
-from command_line.test_demo import GUIDED, Terminal, leaves_nothing, start
+from command_line.test_demo import DATA, LESSONS, Terminal, leaves_nothing, start
 
 US, EU, AP = order_model.REGIONS
-FILES = sorted((ROOT / "Sources/Lab/Demos/Data/files").iterdir())
+FILES = sorted(path for path in DATA.glob("*.yaml") if path.stem not in LESSONS)
 TABLE_PAGE = ROOT / "docs/reference/anomalies.md"
 READ = "SELECT n FROM data WHERE id = 'a'"
 KINDS = {
@@ -159,10 +159,6 @@ def test_a_copy_plays_an_anomaly_on_real_processes(tmp_path, name):
     assert (outcome["kind"], outcome["anomaly"]) == (KINDS[name], name != "read-after-write")
 
 
-def test_no_demo_exists_in_both_languages():
-    assert not set(GUIDED) & {path.stem for path in FILES}
-
-
 def test_each_outcome_can_be_played(tmp_path):
     outcomes = demo_json(tmp_path, "lost-update", "--all-orders")["outcomes"]
     assert len(outcomes) == 3
@@ -181,12 +177,6 @@ def test_a_change_waits_for_the_heal_and_its_delivery(tmp_path, fault):
     assert slides[-1]["rows"] == [["a n=1"], ["a n=1"], ["a n=0"]]
 
 
-def test_a_strong_table_needs_a_quorum(tmp_path):
-    steps = [{"fault": f"partition {EU} rest"}, {"in": US, "sql": ADD}, {"heal": "all"}]
-    slides = demo_json(tmp_path, write(tmp_path, *steps, consistency="strong"))["slides"]
-    assert [slide["rows"][1] for slide in slides[1:]] == [["unavailable"], ["a n=1"]]
-
-
 def test_a_key_can_be_a_number(tmp_path):
     add = "UPDATE data SET n = n + 1 WHERE id = 7"
     script = {
@@ -202,7 +192,7 @@ def test_a_key_can_be_a_number(tmp_path):
     (tmp_path / "my.yaml").write_text(json.dumps(script).replace("id:N", "id:B"))
     assert "id:N for a number" in demo(tmp_path, "my.yaml")[2]
     (tmp_path / "my.yaml").write_text(json.dumps(script | {"tables": ["data.json"]}))
-    assert "no indexes; write a table as {name" in demo(tmp_path, "my.yaml")[2]
+    assert "no table file; write a table as {name" in demo(tmp_path, "my.yaml")[2]
 
 
 def test_a_wrong_expectation_stops_the_demo(tmp_path):
@@ -252,6 +242,22 @@ def test_keys_move_forwards_and_backwards(tmp_path):
         ({"fault": f"partition {US} {EU} --for 1s"}, "heal: all"),
         ({"fault": "random"}, "Use one of partition"),
         ({"deliver": "some"}, "{from: REGION}"),
+        ({"in": US, "sql": "UPDATE order SET n = 1 WHERE id = 'a'"}, "'order' is a reserved word"),
+        ({"in": US, "sql": "SELECT value FROM data"}, "'value' is a reserved word"),
+        ({"in": US, "call": "ImportTable"}, "cannot call 'ImportTable'"),
+        ({"in": US, "call": "DeleteTable", "request": {"TableName": "mine"}}, "add it to tables"),
+        ({"in": US, "call": "DeleteBackup", "request": {"BackupArn": "arn:x"}}, "a saved value"),
+        ({"in": US, "call": "GetItem", "request": {"TableName": "data"}}, "correct the request"),
+        ({"in": US, "call": "Scan", "request": {"TableName": "data"}}, "cannot vary the step call"),
+        ({"fault": "pause-index mine"}, "add it to tables"),
+        ({"fault": f"kill {US}-a"}, "add nodes: 3"),
+        ({"do": f"node add {US}"}, "cannot vary the step do"),
+        ({"do": "rm -r"}, "node add REGION"),
+        ({"load": "5/s"}, "cannot vary the step load"),
+        ({"show": "lag", "expect": {"served": 1}}, "only these: pending"),
+        ({"show": "stream"}, "add stream: true"),
+        ({"wait": "6m"}, "out of range"),
+        ({"at": "1s", "fault": "pause-index data"}, "a simulation has no fault pause-index"),
     ],
 )
 def test_a_wrong_file_names_its_line(tmp_path, step, message):

@@ -95,7 +95,7 @@ def test_every_demo_has_a_promise():
 
 
 @pytest.mark.parametrize("name", PROMISES)
-def test_a_guided_demos_recipe_keeps_its_promise(clone, name):
+def test_a_lessons_recipe_keeps_its_promise(clone, name):
     follow(clone, read_recipe((FIXTURES / f"{name}.txt").read_text()), PROMISES[name])
 
 

@@ -62,11 +62,17 @@ def test_a_stale_read_is_judged_by_its_order(open_handout):
     page.shows("price=10", "Outcome 1: linearizable")
 
 
-def test_a_guided_demo_draws_its_delivery(open_handout):
-    page = open_handout("stale-read")
-    press(page, *["PageDown"] * 3)
+def test_one_handout_has_several_demos(open_handout):
+    page = open_handout("stale-read", "leader-dies")
+    press(page, *["PageDown"] * 10)
     assert page.tab.locator(".space-time .arrow").count() == 1
+    press(page, *["PageDown"] * 3)
+    page.shows("A leader dies", "follower", "3 of 16")
     page.check()
+    page.tab.get_by_label("Demo").select_option("0")
+    page.shows("A stale read", "11 of 11")
+    page.tab.emulate_media(media="print")
+    page.shows("A stale read", "Step 11 of 11", "A leader dies", "Step 16 of 16")
 
 
 def test_a_printout_has_every_step(open_handout):
@@ -82,14 +88,15 @@ def test_a_printout_has_every_step(open_handout):
 
 def test_a_joining_node_is_drawn_on_the_ring(open_handout):
     page = open_handout("node-joins")
+    press(page, "PageDown")
     page.shows("Walk clockwise", "256 points")
     assert page.tab.locator("[data-node]").count() == 3
     page.tab.set_viewport_size({"width": 360, "height": 700})
-    press(page, "PageDown", "PageDown")
+    press(page, *["PageDown"] * 4)
     page.shows("a2 joined", "hash mod N", "take a2 (zone a)")
-    page.shows(f"{page.tab.locator('.is-moved').count()} of 24 replicas moved")
+    assert "Replicas to copy" not in page.text
     page.check()
-    press(page, "PageDown")
+    press(page, *["PageDown"] * 5)
     page.shows("a2 left")
 
 

@@ -108,7 +108,11 @@ def test_an_outage_is_in_plain_words(cluster, shop, page):
         cluster.put(TABLE, EU, f"order-{number}")
     expect(page.tab.locator("h1")).to_contain_text(f"about 3 writes waiting for {US}")
     expect(line).to_contain_text("backlog unknown")
-    assert not re.search("[≤≥–]|leads ", page.tab.inner_text("main"))
+    # An outage's figures are bounds until it ends, and each stands beside its reason.
+    parts = page.tab.evaluate(
+        "['main', '#outage'].map((name) => document.querySelector(name).innerText)"
+    )
+    assert not re.search("[≤≥–]|leads ", parts[0].replace(parts[1], ""))
     tip = page.tab.get_by_role("tooltip")
     line.hover()
     expect(tip).to_contain_text(f"At most 3 writes from {EU}")
@@ -169,6 +173,11 @@ def play(page, title, by_hand=False):
             page.tab.press("#demos .primary", "Enter")
 
 
+def next_scene(page):
+    appears(page, "#demos .primary:not([aria-busy])")
+    page.tab.press("#demos .primary", "Enter")
+
+
 def finish(page):
     page.tab.press("#demos .primary", "Enter")
     appears(page, "#demos:not(:has(.demo-steps))")
@@ -176,20 +185,20 @@ def finish(page):
 
 DEMOS = {
     "A lost update": (False, "home hits=2 .* lost to home hits=1"),
-    "Half a transaction": (False, f"ann has arrived.* {EU} returns 60, 0.* The usual fix"),
+    "Half a transaction": (False, f"{EU}: SELECT .* money=60, money=0.* The usual fix"),
     "A stale index": (True, "the query finds 0.* The query finds 1 order"),
     "A lost response": (False, "already 5.* The stock is 10, not 5.* The stock is 5"),
-    "A stale read": (False, f"{US} returns 12, and {EU} returns 10"),
-    "Cut and heal": (False, f"{EU} knows 2.* all 5 orders"),
+    "A stale read": (True, f"{US} returns 12, and {EU} returns 10"),
+    "Cut and heal": (False, "only its own orders.* all 3 orders"),
     "Lose a region": (False, "had 1 of 3.* all 4 orders"),
-    "Two e-mails for one order": (False, "made 2 stream records.* 1 of 2 records"),
+    "Two e-mails for one order": (False, "made 2 stream records.* 1 of the watch's 2 records"),
     "A later write loses to clock skew": (False, "ring price=12 .* lost to ring price=99"),
 }
 
 
 def test_the_terminal_and_the_dashboard_list_the_same_demos(cluster, page):
     demos = re.findall(r"^  ([a-z-]+)  ", cluster.atoll("demo").stdout, re.M)
-    rows = page.tab.locator(".demo-list li")
+    rows = page.tab.locator(".demo-list li[data-demo]")
     assert sorted(rows.evaluate_all("rows => rows.map(row => row.dataset.demo)")) == sorted(demos)
 
 
@@ -197,8 +206,8 @@ def test_a_demo_names_what_the_cluster_lacks(page):
     for demo, text, topology in (
         ("hot-partition", "Needs capacity ×0.01; this cluster's is off.", "throttled"),
         ("stale-cache", f"Needs a DAX cache in {US}.", "cached"),
-        ("strong-or-fast", "Needs 3 regions; this cluster has 2.", "three-regions"),
-        ("leader-dies", f"Needs 3 nodes in {US}.", "three-regions"),
+        ("strong-or-fast", "Needs 3 regions; this cluster has 2.", "--regions 3"),
+        ("leader-dies", f"Needs 3 nodes in {US}.", "--nodes 3"),
     ):
         row = page.tab.locator(f"[data-demo={demo}]")
         expect(row).to_contain_text(f"{text} Stop this cluster and run atoll up {topology}")
@@ -217,22 +226,48 @@ def test_each_demo_runs_and_cleans_up(cluster, page):
 def test_a_demo_reports_what_really_happened(cluster, page):
     """Without the demo's pause the read is not stale, and the page must not claim that it is."""
     page.button("Start: A stale read").click()
-    page.button("Set the price to 12").click()
-    expect(page.button("Read both")).to_be_visible()
+    next_scene(page)
+    page.shows("The change waits on the link.", seconds=90)
     cluster.heal()
     expect(
         page.tab.get_by_role("region", name=EU, exact=True).locator(".readings dd")
-    ).to_have_text("12")
-    page.button("Read both").click()
-    page.shows(f"{EU} GetItem ring → 12, but the demo expects 10.", seconds=90)
+    ).to_have_text("price=12")
+    next_scene(page)
+    page.shows("the result is not the expected one: price=12", seconds=90)
     page.check()
     finish(page)
 
 
+@pytest.mark.ci
+def test_a_users_file_plays_in_this_clusters_regions_beside_a_table_of_its_name(
+    cluster, shop, page, tmp_path
+):
+    insert = {"in": "sa-east-1", "sql": f"INSERT INTO {TABLE} VALUE {{'pk': 'from the demo'}}"}
+    read = {"in": US, "sql": f'SELECT * FROM "{TABLE}"', "expect": "1 item"}
+    steps = [
+        {"say": "Write."},
+        insert,
+        {"deliver": "all"},
+        read,
+        {"say": f"<b>It</b> went to {US}."},
+    ]
+    file = {"title": "Mine", "regions": ["sa-east-1", US], "tables": [{"name": TABLE, "key": "pk"}]}
+    picker, path = page.tab.get_by_label("Add a demo file"), tmp_path / "mine.yaml"
+    path.write_text(json.dumps(file | {"steps": steps}))
+    picker.set_input_files(path)
+    assert f"<b>It</b> went to {EU}." in play(page, "Mine")
+    finish(page)
+    assert leftovers(cluster) == [] and cluster.get(TABLE, US, "from the demo") is None
+    path.write_text(json.dumps(file | {"steps": [{"in": US, "sql": "SELECT * FROM other"}]}))
+    picker.set_input_files(path)
+    page.shows("mine.yaml:1: unknown table 'other'")
+    page.complaints.clear()
+
+
 def test_a_reload_cleans_up_a_running_demo(cluster, page):
     page.button("Start: A stale index").click()
-    page.button("Store the order").click()
-    expect(page.button("Query the index")).to_be_visible()
+    next_scene(page)
+    page.shows("Its index entry waits", seconds=90)
     assert leftovers(cluster)
     page.tab.reload()
     wait_until(lambda: not leftovers(cluster), 90, "the cleanup")

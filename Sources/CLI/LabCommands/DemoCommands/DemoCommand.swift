@@ -1,19 +1,19 @@
 public import CommandKit
-import DemoCatalog
+import DemoScripts
 import Demos
 import OperatingSystem
 import Topology
 import UserText
 
-/// Implements `atoll demo`, which lists the demos or plays one.
+/// Implements `atoll demo`, which lists the demos or plays some.
 public enum DemoCommand {
     public static let all = CommandSpec.parse(
         """
-        demo: run a guided demo of multi-region behavior on a temporary cluster
-        [DEMO]: the name of a demo, or a demo file (default: list them)
+        demo: play a short demo of multi-region behavior on a temporary cluster
+        [DEMO…]: the names of demos, or demo files (default: list them)
         --auto: advance at reading speed, without waiting for a key
-        --copy FILE: copy a built-in demo file, to start your own
-        --output FILE: write an HTML handout, for a projector or for students
+        --copy FILE: copy a built-in demo, to start your own
+        --output FILE: write one HTML handout, for a projector or for students
         --all-orders: list the outcomes of every order of the statements and deliveries
         --outcome N: play an order with one of those outcomes
         --consistency MODE: search as one-region, eventual (MREC) or strong (MRSC)
@@ -23,11 +23,12 @@ public enum DemoCommand {
         $ atoll demo # list the demos
         $ atoll demo lost-update # watch a conflict discard acknowledged writes
         $ atoll demo write-skew --all-orders # which outcomes are anomalies?
+        $ atoll demo stale-read leader-dies --output lecture.html # a handout of both
         """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        guard let name = command.positional(at: 0) else {
+        guard !command.positionals.isEmpty else {
             if let option = (DemoFileCommand.options + ["--output"]).first(where: command.hasOption)
             {
                 throw UsageError("\(option) needs a demo", hint: "\"atoll demo\" lists them.")
@@ -45,45 +46,41 @@ public enum DemoCommand {
                 hint: "For example: --output lesson.html"
             )
         }
-        guard let demo = Demo.all.first(where: { $0.name == name }),
-            !ExampleDemos.names.contains(name),
-            !DemoFileCommand.options.contains(where: command.hasOption)
-        else {
+        if command.positionals.count > 1,
+            let option = ["--copy", "--outcome", "--json"].first(where: command.hasOption)
+        {
+            throw UsageError("\(option) takes one demo", hint: "Name only one.")
+        }
+        // An error in the last file must not wait until the others have played.
+        let demos = try command.positionals.map {
             try DemoFileCommand(
-                name: name,
-                text: self.readFile(name),
+                name: $0,
+                text: self.readFile($0),
                 command: command,
                 console: console
-            ).run()
+            )
+        }
+        if let path = command.optionValue("--copy") {
+            try demos[0].copy(to: path)
             return ExitCode.success
         }
-        try self.makeRun(command, console).run { stage throws(ClusterError) in
-            let player = DemoPlayer(demo, on: stage)
-            let slides = try await player.play()
-            try await player.finish(comparesModes: output == nil)
-            let handout = Handout(
-                title: demo.textField(named: "title"),
-                regions: demo.regions,
-                slides: slides
-            )
-            try self.save(handout, command, console)
+        var handout = Handout()
+        let areComplete = try demos.map { try $0.run(adding: &handout) }
+        if let output {
+            try handout.write(to: output)
+            console.printToStandardError("Wrote \(output). Open it in a browser.\n")
         }
-        return ExitCode.success
+        guard areComplete.contains(false) else { return ExitCode.success }
+        throw ClusterError(
+            "the search stopped at its limit, so it cannot rule out other anomalies",
+            hint: "Use fewer writes, clients or regions."
+        )
     }
 
-    public static var names: [String] {
-        let guided = Demo.all.map(\.name)
-        return guided + ExampleDemos.names.filter { !guided.contains($0) }
-    }
+    public static var names: [String] { BuiltInDemos.names }
 
-    private static func readFile(_ name: String) throws(UsageError) -> [UInt8] {
-        if let text = ExampleDemos.text(of: name) { return text }
-        guard !self.names.contains(name) else {
-            throw UsageError(
-                "\(name) is a guided demo without a demo file",
-                hint: "These have one: " + ExampleDemos.names.joined(separator: ", ")
-            )
-        }
+    static func readFile(_ name: String) throws(UsageError) -> [UInt8] {
+        if let text = BuiltInDemos.text(of: name) { return text }
         guard Files.exists(name) || name.contains(where: "./".contains) else {
             let all = "; available: " + self.names.joined(separator: ", ")
             throw UsageError(
@@ -117,14 +114,6 @@ public enum DemoCommand {
         )
     }
 
-    static func save(_ handout: Handout, _ command: ParsedCommand, _ console: Console)
-        throws(ClusterError)
-    {
-        guard let path = command.optionValue("--output") else { return }
-        try handout.write(to: path)
-        console.printToStandardError("Wrote \(path). Open it in a browser.\n")
-    }
-
     private static func parsePace(_ command: ParsedCommand) throws(UsageError) -> Int {
         let text = command.optionValue("--pace") ?? "100"
         guard let pace = Int(text.last == "%" ? text.dropLast() : text[...]),
@@ -145,7 +134,7 @@ public enum DemoCommand {
         }
         guard width >= DemoScreen.width else {
             throw ClusterError(
-                "two regions side by side need \(DemoScreen.width) columns; "
+                "a demo needs \(DemoScreen.width) columns; "
                     + "this terminal has \(width)",
                 hint: "Make the window wider, or the font smaller."
             )
@@ -155,16 +144,14 @@ public enum DemoCommand {
 
     private static func list(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2)
-        for demo in Demo.all {
-            table.addRow([.plain(demo.name), .plain(demo.textField(named: "summary"))])
+        for demo in BuiltInDemos.scripts {
+            table.addRow([.plain(demo.path), .plain(demo.summary)])
         }
         return "Demos of multi-region behavior. Each runs on its own temporary cluster:\n\n"
-            + table.rendered(style)
-            + "\nDemo files, which you can also --copy and search with --all-orders:\n\n"
-            + ExampleDemos.names.map { "  \($0)\n" }.joined()
-            + "\nStart with: atoll demo \(Demo.all[0].name)\n"
+            + table.rendered(style) + "\nStart with: atoll demo \(self.names[0])\n"
             + style.dim(
                 "Each takes up to a minute. Press a key for each step, or use --auto.\n"
+                    + "Each is a file that you can --copy and change.\n"
             )
     }
 }

@@ -3,64 +3,65 @@ import DemoScripts
 import Demos
 import EventLoop
 import JSON
-import LabKit
 import UserText
 
 /// Copies, plays or searches one demo file.
 struct DemoFileCommand: Sendable {
-    let name: String
-    let text: [UInt8]
-    let command: ParsedCommand
-    let console: Console
+    private let name: String
+    private let text: [UInt8]
+    private let script: DemoScript
+    private let command: ParsedCommand
+    private let console: Console
 
-    /// The options that only a demo file supports.
+    /// The options that need a demo.
     static let options = [
         "--copy", "--all-orders", "--outcome", "--consistency", "--prune", "--json",
     ]
 
     private var isJSON: Bool { self.command.hasOption("--json") }
-    private var output: String? { self.command.optionValue("--output") }
+    private var hasOutput: Bool { self.command.hasOption("--output") }
 
-    func run() throws {
-        if let path = self.command.optionValue("--copy") { return try self.copy(to: path) }
-        var script = try DemoScript(
-            yaml: self.text,
-            path: self.name,
-            consistency: self.parseConsistency()
+    init(name: String, text: [UInt8], command: ParsedCommand, console: Console) throws(UsageError) {
+        (self.name, self.text, self.command, self.console) = (name, text, command, console)
+        self.script = try DemoScript(
+            yaml: text,
+            path: name,
+            consistency: Self.parseConsistency(command)
         )
-        if let number = self.command.optionValue("--outcome") {
-            script = try self.findOutcome(number, of: script)
-        } else if self.command.hasOption("--all-orders") {
-            return try self.search(script)
-        }
-        try self.play(script, orders: .null)
     }
 
-    private func search(_ script: DemoScript) throws {
+    /// Plays or searches the file, and returns false if a search stopped at its limit.
+    func run(adding handout: inout Handout) throws -> Bool {
+        if self.command.hasOption("--all-orders"), !self.command.hasOption("--outcome") {
+            return try self.search(adding: &handout)
+        }
+        let script = try self.command.optionValue("--outcome").map(self.findOutcome) ?? self.script
+        let json = handout.add(
+            script,
+            slides: try self.play(script, isShown: !self.isJSON),
+            orders: .null
+        )
+        if self.isJSON { self.console.print(json) }
+        return true
+    }
+
+    private func search(adding handout: inout Handout) throws -> Bool {
         let (orders, isComplete) = try MainLoop.run { _ throws(ClusterError) in
-            let report = try await self.makeReport(for: script)
+            let report = try await self.makeReport(for: self.script)
             let view = OrderReportView(
                 report: report,
                 style: self.console.style,
                 command: self.commandLine
             )
             self.console.print(report.json, for: self.command, or: view.render())
-            let graph: JSONValue = self.output == nil ? .null : try await report.makeGraph()
+            let graph: JSONValue = self.hasOutput ? try await report.makeGraph() : .null
             return (graph, report.isComplete)
         }
         // The narration describes the file's own consistency.
-        if self.output != nil, !self.command.hasOption("--consistency") {
-            try self.play(script, orders: orders)
-        } else {
-            try self.save(
-                Handout(title: script.title, regions: script.regions, slides: [], orders: orders)
-            )
-        }
-        guard !isComplete else { return }
-        throw ClusterError(
-            "the search stopped at its limit, so it cannot rule out other anomalies",
-            hint: "Use fewer writes, clients or regions."
-        )
+        let hasSlides = self.hasOutput && !self.command.hasOption("--consistency")
+        let slides = hasSlides ? try self.play(self.script, isShown: false) : []
+        handout.add(self.script, slides: slides, orders: orders)
+        return isComplete
     }
 
     @MainLoop private func makeReport(for script: DemoScript) async throws(ClusterError)
@@ -76,45 +77,38 @@ struct DemoFileCommand: Sendable {
             + (self.command.hasOption("--prune") ? " --prune" : "")
     }
 
-    private func play(_ script: DemoScript, orders: JSONValue) throws {
+    private func play(_ script: DemoScript, isShown: Bool) throws -> [Slide] {
         try DemoCommand.makeRun(self.command, self.console).run { stage throws(ClusterError) in
-            stage.screen.prompt("starting a cluster on this machine, and running the steps …")
-            let slides = try await script.play(on: stage.cluster.start(topology: script.topology))
-            await stage.cluster.close()
-            stage.screen.removePrompt()
-            let handout = Handout(
-                title: script.title,
-                regions: script.regions,
-                slides: slides,
-                orders: orders
-            )
-            if orders == .null, self.isJSON {
-                self.console.print(handout.json)
-            } else if orders == .null {
-                await SlideShow(script: script, slides: slides, stage: stage).present()
-                self.suggestCommands(on: stage.screen)
-            }
-            try self.save(handout)
+            let show = SlideShow(script, on: stage)
+            guard isShown else { return try await show.waitForSlides() }
+            let slides = try await show.present()
+            self.suggestCommands(on: stage.screen)
+            return slides
         }
     }
 
     @MainLoop private func suggestCommands(on screen: DemoScreen) {
-        guard ExampleDemos.names.contains(self.name), !self.command.hasOption("--outcome") else {
-            return
+        guard !self.command.hasOption("--outcome"), !self.hasOutput else { return }
+        var commands = self.script.next.map {
+            (
+                command: SlideShow.escape("atoll " + $0.command),
+                purpose: SlideShow.escape($0.purpose)
+            )
         }
-        screen.printSuggestedCommands([
-            ("\(self.commandLine) --all-orders", "every other order"),
-            ("\(self.commandLine) --copy my.yaml", "this demo, to edit"),
-        ])
+        if BuiltInDemos.names.contains(self.name) {
+            if commands.isEmpty {
+                commands = [("\(self.commandLine) --all-orders", "every other order")]
+            }
+            commands.append(("\(self.commandLine) --copy my.yaml", "a copy to edit"))
+        }
+        if !commands.isEmpty { screen.printSuggestedCommands(commands) }
     }
 
-    private func save(_ handout: Handout) throws(ClusterError) {
-        try DemoCommand.save(handout, self.command, self.console)
-    }
-
-    private func parseConsistency() throws(UsageError) -> DemoScript.Consistency? {
-        guard let word = self.command.optionValue("--consistency") else { return nil }
-        guard ["--all-orders", "--outcome"].contains(where: self.command.hasOption) else {
+    private static func parseConsistency(_ command: ParsedCommand) throws(UsageError) -> DemoScript
+        .Consistency?
+    {
+        guard let word = command.optionValue("--consistency") else { return nil }
+        guard ["--all-orders", "--outcome"].contains(where: command.hasOption) else {
             throw UsageError(
                 "--consistency would contradict the narration",
                 hint: "Add --all-orders, or set consistency in the file."
@@ -129,7 +123,7 @@ struct DemoFileCommand: Sendable {
         return consistency
     }
 
-    private func copy(to path: String) throws {
+    func copy(to path: String) throws {
         if let other = (Self.options.dropFirst() + ["--output"]).first(
             where: self.command.hasOption
         ) {
@@ -147,9 +141,9 @@ struct DemoFileCommand: Sendable {
         )
     }
 
-    private func findOutcome(_ number: String, of script: DemoScript) throws -> DemoScript {
+    private func findOutcome(_ number: String) throws -> DemoScript {
         let outcomes = try MainLoop.run { _ throws(ClusterError) in
-            try await self.makeReport(for: script).outcomes
+            try await self.makeReport(for: self.script).outcomes
         }
         guard let index = Int(number), (1...outcomes.count).contains(index) else {
             throw UsageError(

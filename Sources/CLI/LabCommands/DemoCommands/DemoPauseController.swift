@@ -20,18 +20,6 @@ import OperatingSystem
         self.isAutomatic = isAutomatic || self.keyboard == nil
     }
 
-    /// Returns when the step that `text` has announced may begin.
-    func waitForStep(_ text: String, on screen: DemoScreen) async {
-        guard let keyboard = self.keyboard, !self.isAutomatic else {
-            return await self.pauseForReading(text)
-        }
-        // A key that was pressed during the previous step must not start this one.
-        keyboard.discardInput()
-        screen.prompt("press a key …")
-        while !keyboard.wasPressed { await self.loop.sleep(milliseconds: 20) }
-        screen.removePrompt()
-    }
-
     /// Waits for a key, and returns 1 for the next step, -1 for the previous one, or nil to quit.
     func readDirection() async -> Int? {
         var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)

@@ -1,4 +1,5 @@
 import CommandKit
+import DemoScripts
 import Demos
 import EventLoop
 import Experiments
@@ -20,23 +21,23 @@ import OperatingSystem
 
 /// Runs a demo, and cleans up in the same way after its end, an error or a signal.
 struct DemoRun: Sendable {
-    typealias Body = @MainLoop (DemoStage) async throws(ClusterError) -> Void
+    typealias Body = @MainLoop (DemoStage) async throws(ClusterError) -> [Slide]
 
     let style: TextStyle
     let isLive: Bool
     let isAutomatic: Bool
     let pace: Int
 
-    private enum Outcome { case played, failed(ClusterError), interrupted }
+    private enum Outcome { case played([Slide]), failed(ClusterError), interrupted }
 
-    func run(_ body: @escaping Body) throws {
+    func run(_ body: @escaping Body) throws -> [Slide] {
         raiseFileDescriptorLimit()
-        let failure = try MainLoop.run { loop in await self.run(body, on: loop) }
-        if let failure { throw failure }
+        return try MainLoop.run { loop throws(ClusterError) in try await self.run(body, on: loop) }
     }
 
-    /// Returns the error if the demo failed.
-    @MainLoop private func run(_ body: @escaping Body, on loop: EventLoop) async -> ClusterError? {
+    @MainLoop private func run(_ body: @escaping Body, on loop: EventLoop)
+        async throws(ClusterError) -> [Slide]
+    {
         var signals: [SignalSubscription] = []
         var stage: DemoStage?
         let ending = await withCheckedContinuation {
@@ -55,8 +56,7 @@ struct DemoRun: Sendable {
                 stage = made
                 MainLoop.startTask {
                     do throws(ClusterError) {
-                        try await body(made)
-                        end(.played)
+                        end(.played(try await body(made)))
                     } catch {
                         end(.failed(error))
                     }
@@ -68,8 +68,8 @@ struct DemoRun: Sendable {
         await stage?.close()
         for signal in signals { signal.cancel() }
         switch ending {
-        case .played: return nil
-        case .failed(let error): return error
+        case .played(let slides): return slides
+        case .failed(let error): throw error
         // The demo's task may still be waiting for the stopped cluster.
         case .interrupted: exit(128 + SIGINT)
         }

@@ -2,25 +2,21 @@ import CommandKit
 import OperatingSystem
 import UserText
 
-/// Prints permanent text, and below it a picture that is redrawn while a step runs.
-///
-/// If the output is not a terminal, only the final picture of each step is printed.
+/// Prints a demo's text, and below it a prompt that the next text replaces.
 @MainLoop final class DemoScreen {
     let style: TextStyle
-    /// Whether one picture can be drawn over another.
+    /// Whether the output is a terminal, in which a line can be erased.
     let isLive: Bool
     /// Called when the output is closed, for example by `| head`.
     var onOutputClosed: () -> Void = {}
     private var isClosed = false
     private var isPrompting = false
-    /// The lines that the next redraw replaces.
-    private var picture: [String] = []
     /// Whether the last permanent line is blank.
     private var endsWithBlankLine = false
 
     private nonisolated static let margin = "  "
-    private static let textWidth = 76
-    nonisolated static let width = margin.count + RegionDiagram.width
+    private nonisolated static let textWidth = 76
+    nonisolated static let width = margin.count + textWidth
 
     nonisolated init(_ style: TextStyle, isLive: Bool) {
         self.style = style
@@ -33,24 +29,12 @@ import UserText
 
     func printParagraph(_ text: String) { self.printLines(Self.wrapped(text, at: Self.textWidth)) }
 
-    func printStep(_ number: Int, text: String) {
-        let lines = Self.wrapped(text, at: Self.textWidth - 3)
-        let numbered = lines.enumerated().map { index, line in
-            (index == 0 ? self.style.dim("\(number)") : " ") + "  " + self.style.bold(line)
-        }
-        self.printLines((self.endsWithBlankLine ? [] : [""]) + numbered)
-    }
-
     func printNarration(_ text: String) {
         let lines = Self.wrapped(text, at: Self.textWidth).map(self.style.bold)
         self.printLines((self.endsWithBlankLine ? [] : [""]) + lines)
     }
 
     func clear() { self.write("\u{1B}[H\u{1B}[J") }
-
-    func printNote(_ text: String) {
-        self.printLines(Self.wrapped(text, at: Self.textWidth).map(self.style.dim))
-    }
 
     /// Lists commands with their purposes as aligned comments.
     func printSuggestedCommands(_ commands: [(command: String, purpose: String)]) {
@@ -64,29 +48,17 @@ import UserText
 
     /// Prints lines without wrapping them.
     func printLines(_ lines: [String]) {
-        self.write(
-            self.erasure + self.joinWithMargin(lines)
-                + (self.isLive ? self.joinWithMargin(self.picture) : "")
-        )
+        self.write(self.joinWithMargin(lines))
         self.endsWithBlankLine = lines.last?.isEmpty ?? self.endsWithBlankLine
     }
 
+    /// Prints a table between blank lines.
+    func printTable(_ table: ReportTable) {
+        let lines = table.rendered(self.style).split(separator: "\n").map(String.init)
+        self.printLines((self.endsWithBlankLine ? [] : [""]) + lines + [""])
+    }
+
     // MARK: Temporary text
-
-    func drawDiagram(_ picture: [String]) {
-        let lines = (self.endsWithBlankLine ? [] : [""]) + picture + [""]
-        guard lines != self.picture else { return }
-        if self.isLive { self.write(self.erasure + self.joinWithMargin(lines)) }
-        self.picture = lines
-    }
-
-    /// Draws a picture and makes it permanent.
-    func drawFinalDiagram(_ picture: [String]) {
-        self.drawDiagram(picture)
-        if !self.isLive { self.write(self.joinWithMargin(self.picture)) }
-        self.picture = []
-        self.endsWithBlankLine = true
-    }
 
     /// Shows a temporary line if the output is a terminal.
     func prompt(_ text: String) {
@@ -107,11 +79,6 @@ import UserText
     }
 
     // MARK: Writing
-
-    /// The escape sequence that erases the current picture.
-    private var erasure: String {
-        self.isLive && !self.picture.isEmpty ? "\u{1B}[\(self.picture.count)A\u{1B}[J" : ""
-    }
 
     private func joinWithMargin(_ lines: [String]) -> String {
         let text = lines.map { ($0.isEmpty ? "" : Self.margin + $0) + "\n" }.joined()

@@ -41,6 +41,7 @@ struct HelpGroup {
             heading: "Demonstrate consistency",
             featured: [
                 ("demo", "play a short demo, such as a lost update or a stale read"),
+                ("play", "pause, rewind and change a simulated cluster in the browser"),
                 ("conflicts", "list the writes that last writer wins has discarded"),
             ],
             others: ["lag", "diff", "pending", "deliver", "transactions", "history"]

@@ -108,6 +108,27 @@ extension SupervisorAPI {
     }
 
     public struct DynamoDBRequest: ControlAPIMessage {
+        /// The prefix of an operation of DynamoDB Streams.
+        public static let streamsPrefix: String = "DynamoDBStreams_20120810."
+        /// The operations on items, to which request faults apply.
+        public static let itemOperations: [String] = [
+            "GetItem", "PutItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem",
+            "BatchWriteItem", "TransactGetItems", "TransactWriteItems",
+        ]
+        public static let tableOperations: [String] = [
+            "CreateTable", "DescribeTable", "UpdateTable", "DeleteTable", "ListTables",
+            "DescribeTimeToLive", "UpdateTimeToLive", "DescribeContinuousBackups",
+            "UpdateContinuousBackups", "RestoreTableToPointInTime", "CreateBackup",
+            "DescribeBackup", "DeleteBackup", "RestoreTableFromBackup", "TagResource",
+            "UntagResource", "ListTagsOfResource", "DescribeLimits",
+        ]
+        /// All that the route sends.
+        ///
+        /// None changes a policy, or names a file or another server.
+        public static let operations: [String] =
+            itemOperations + ["ExecuteStatement", "ExecuteTransaction"] + tableOperations
+            + ["DescribeStream", "GetShardIterator", "GetRecords"].map { streamsPrefix + $0 }
+
         public var region = ""
         /// Such as `GetItem`.
         public var operation = ""

@@ -1,4 +1,4 @@
-// The live picture of a running demo: its readings in each region, or its table's ring.
+// The live picture of a running demo: its items in each region, or its table's ring.
 
 import { make, regionColour } from "atoll/elements.js";
 import { makePoll } from "atoll/live.js";
@@ -9,9 +9,11 @@ import { makeRenderer, report } from "atoll/widgets.js";
 /** Returns `{box, polls, draw(film), remove()}`. The caller runs the polls. */
 export const makeFigure = (run, actions) => (run.demo.ring ? makeRing : makeRegions)(run, actions);
 
-const drawReadings = (readings) => readings.map(({ label, value, warning }) => make("div", {},
-  make("dt", {}, label), warning && make("dd", { class: "broken" }, warning),
-  make("dd", { class: typeof value !== "number" && "unknown" }, value)));
+/** Each row is an item's key, followed by its attributes. */
+const drawReadings = (rows) => rows.map((row) => {
+  const [key, ...attributes] = row.split(" ");
+  return make("div", {}, make("dt", {}, key), make("dd", {}, attributes.join(" ")));
+});
 
 const drawCards = (regions) => regions.map(({ name, state, link, outerLink, clock, readings }, index) => [
   link && make("p", { class: "demo-link", "data-state": link.state },
@@ -30,19 +32,12 @@ function makeRegions(run, actions) {
   const renderCards = makeRenderer(box, drawCards);
   const lists = [...document.querySelectorAll("#map .readings")];
   const listRenderers = lists.map((list) => makeRenderer(list, drawReadings));
-  const readings = Object.keys(run.demo.readings);
-  const values = new Map();
-  // Each reading has its own poll, so that one that hangs does not hold up the others.
-  const polls = run.regions.flatMap((region) => readings.map((label) =>
-    makePoll(() => run.send("read", { reading: label, region }), (reading, error) => {
-      const value = error ? "unavailable" : reading.failure ?? reading.value ?? "no item";
-      values.set(`${region} ${label}`, value);
-      actions.redraw();
-    })));
-  const readingsIn = (region) => readings.map((label) => ({
-    label, value: region ? values.get(`${region} ${label}`) ?? "unknown" : "no replica",
-    warning: run.mark?.reading === label && run.mark.in === region && run.mark.text,
-  }));
+  let rows = [];
+  const polls = [makePoll(() => run.send("read"), (found) => {
+    rows = found ?? run.regions.map(() => ["unknown"]);
+    actions.redraw();
+  })];
+  const readingsIn = (index) => rows[index] ?? [];
 
   function linkOf(film, line) {
     const has = (wanted) => film.faultsAt(film.end).some(({ kind, regions }) =>
@@ -52,11 +47,11 @@ function makeRegions(run, actions) {
   }
 
   function draw(film) {
-    listRenderers.forEach((render, index) => render(readingsIn(run.regions[index])));
+    listRenderers.forEach((render, index) => render(readingsIn(index)));
     renderCards(run.regions.map((name, index) => ({
-      name, readings: readingsIn(name), state: regionState(film, film.momentAt(film.end), index),
+      name, readings: readingsIn(index), state: regionState(film, film.momentAt(film.end), index),
       link: index > 0 && linkOf(film, [index - 1, index]),
-      outerLink: index === 2 && linkOf(film, [0, 2]),
+      outerLink: index === 2 && run.regions.length === 3 && linkOf(film, [0, 2]),
       clock: film.faultsAt(film.end).find(({ kind, regions }) =>
         kind === "clock" && regions.includes(index))?.title.replace(` ${name}`, ""),
     })));
@@ -64,14 +59,16 @@ function makeRegions(run, actions) {
   return { box, polls, draw, remove: () => [box, ...lists].forEach((e) => e.replaceChildren()) };
 }
 
-function makeRing({ demo, table, regions: [region] }, actions) {
+function makeRing(run, actions) {
+  const { key } = run.demo.ring;
+  const [table, region] = [run.storedName(run.demo.ring.table), run.regions[run.demo.ring.region]];
   const [figure, problem] = [new RingFigure({ isDemo: true }), make("p", { role: "status" })];
   const box = make("div", { class: "demo-ring" }, problem, figure.box);
   figure.box.hidden = true;
   async function load() {
     const [ring, location] = await Promise.all([
       actions.request("GET", `/v1/ring?region=${region}&table=${table}&layout=1`),
-      actions.request("GET", `/v1/ring/locate?table=${table}&key=${demo.ring}`),
+      key ? actions.request("GET", `/v1/ring/locate?table=${table}&key=${encodeURIComponent(key)}`) : {},
     ]);
     return { ring, location };
   }

@@ -9,21 +9,21 @@ const leftoverPrefix = "atoll-demo:";
  * Returns what the cluster lacks for a demo and the command that starts a suitable one, or null.
  * `capacity` is the cluster's setting, such as "off".
  */
-export function missingPrerequisite({ regions, nodes, needs }, film, capacity) {
+export function missingPrerequisite({ regions, nodes, hasCache, capacity: needed }, film, capacity) {
   const lacks = (text, topology) => ({ text, command: `atoll up ${topology}` });
-  if (needs === "capacity" && capacity !== "×0.01") {
-    return lacks(`Needs capacity ×0.01; this cluster's is ${capacity}.`, "throttled");
+  if (needed && capacity !== needed) {
+    return lacks(`Needs capacity ${needed}; this cluster's is ${capacity}.`, "throttled");
   }
   if (film.regions.length < regions) {
-    const topology = needs === "dax" ? "cached" : regions > 2 ? "three-regions" : "two-small";
+    const topology = hasCache ? "cached" : regions > 2 ? `--regions ${regions}` : "two-small";
     return lacks(`Needs ${regions} regions; this cluster has ${film.regions.length}.`, topology);
   }
   if (film.nodes.filter(({ region }) => region === 0).length < nodes) {
-    return lacks(`Needs ${nodes} nodes in ${film.regions[0].name}.`, "three-regions");
+    return lacks(`Needs ${nodes} nodes in ${film.regions[0].name}.`, `--nodes ${nodes}`);
   }
   const cached = (film.momentAt(film.end)?.caches ?? []).map(({ region }) => region);
   const uncached = film.regions.slice(0, regions).find((_, index) => !cached.includes(index));
-  if (needs !== "dax" || !uncached) return null;
+  if (!hasCache || !uncached) return null;
   return lacks(`Needs a DAX cache in ${uncached.name}.`, "cached");
 }
 
@@ -53,34 +53,58 @@ export async function removeLeftovers({ request }, film) {
   }
 }
 
+/**
+ * Groups a demo's steps into the scenes that one click runs. Each narration and each delivery starts a scene, but a
+ * narration that no action follows concludes the scene before it.
+ */
+export function groupScenes(steps) {
+  const scenes = [];
+  steps.forEach(({ say, button, deliversAll }, index) => {
+    const [last, next] = [scenes.at(-1), steps[index + 1]];
+    const concludes = say && last?.button && !last.conclusion && (!next || next.say);
+    const interrupts = button === "Deliver" && ["Run", "Show"].includes(steps[index - 1]?.button);
+    if (concludes) last.conclusion = say;
+    else if (say || !last || interrupts) scenes.push({ text: say ?? (last ? "Deliver the pending changes." : ""), count: 0 });
+    const scene = scenes.at(-1);
+    if (!scene.button && button) Object.assign(scene, { button, deliversAll });
+    scene.count += 1;
+  });
+  return scenes;
+}
+
 export class DemoRun {
-  constructor(demo, { film, request }) {
-    const regions = regionNames(film, demo.regions);
-    const table = `atoll-demo-${demo.name}-${crypto.getRandomValues(new Uint16Array(1))[0].toString(16).padStart(4, "0")}`;
-    const second = demo.second && `${table}-${demo.second}`;
-    Object.assign(this, { demo, request, regions, table, tables: [table, second].filter(Boolean) });
+  /** `file` is `{name}` for a built-in demo, and also has the `text` of a user's file. */
+  constructor(demo, file, { film, request }) {
+    const id = crypto.getRandomValues(new Uint16Array(1))[0].toString(16).padStart(4, "0");
+    Object.assign(this, { demo, file, request, id, regions: regionNames(film, demo.regions), events: [] });
+    this.tables = demo.tables.map((name) => this.storedName(name));
     this.isCanceled = false;
-    /** The annotation of one reading by the latest step: `{reading, in, text}`. */
-    this.mark = null;
+  }
+
+  /** Returns the name that a table of the file has on the cluster. */
+  storedName(table) {
+    return `atoll-demo-${table}-${this.id}`;
   }
 
   /** Sends one of the requests of DemoRoutes.swift. */
   send(name, body, options) {
-    return this.request("POST", `/v1/demos/${name}`, { table: this.table, ...body }, options);
+    return this.request("POST", `/v1/demos/${name}`, { id: this.id, ...body }, options);
   }
 
-  /** Plays the setup or the next step, and returns its result. Throws if a check fails. */
-  async perform(onLog = () => {}) {
-    this.mark = null;
-    while (!this.isCanceled) {
-      const { log, failure, result, mark, nextText, events } = await this.send("play");
-      if (failure) throw new Error(failure);
-      for (const line of log) onLog(line);
-      if (typeof result !== "string") continue;
-      Object.assign(this, { mark, nextText, events });
-      return result;
-    }
-    throw new Error("The demo was ended.");
+  /** Creates the tables, and returns the scenes with the names of this cluster's regions. */
+  async prepare() {
+    const { steps } = await this.send("start", { file: this.file, regions: this.regions });
+    await this.playStep();
+    return groupScenes(steps);
+  }
+
+  /** Returns the next step's slide. Throws if its result is not the expected one. */
+  async playStep() {
+    if (this.isCanceled) throw new Error("The demo was ended.");
+    const slide = await this.send("play");
+    if (slide.failure) throw new Error(slide.failure);
+    this.events.push(...slide.events);
+    return slide;
   }
 
   /** Has the cluster stop the step in flight, undo the demo's changes and delete its tables. */

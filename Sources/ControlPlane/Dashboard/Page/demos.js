@@ -4,12 +4,14 @@ import { DemoPlayer } from "atoll/demo-player.js";
 import { blockingCondition, DemoRun, missingPrerequisite } from "atoll/demo-run.js";
 import { make, put } from "atoll/elements.js";
 import { makePoll } from "atoll/live.js";
-import { button } from "atoll/widgets.js";
+import { button, report } from "atoll/widgets.js";
 
 /** A presentation remote sends PageDown and PageUp. */
 const directions = {
   ArrowRight: 1, ArrowDown: 1, PageDown: 1, ArrowLeft: -1, ArrowUp: -1, PageUp: -1,
 };
+
+const fileBytesMax = 1 << 20;
 
 export const makeDemos = (root, actions) => new DemosView(root, actions);
 
@@ -28,10 +30,13 @@ class DemosView {
     Object.assign(this, { root, actions, rows: [], player: null, isPresenting: false });
     this.notice = make("p", { class: "undecided" });
     this.items = make("ul", { class: "demo-list" });
+    this.problem = make("p", { role: "status" });
+    const picker = make("input", { type: "file", accept: ".yaml,.yml,.json", onchange: () => this.#open(picker) });
     this.list = make("div", {}, make("h2", {}, "Demos"),
       make("p", { class: "demo-table" },
         "Each demo runs on this cluster, with tables of its own that it deletes afterwards."),
-      this.notice, this.items);
+      make("label", { class: "demo-table" }, "Add a demo file of your own: ", picker),
+      this.problem, this.notice, this.items);
     this.toggle = button("Present", () => this.#togglePresenter(), { "aria-keyshortcuts": "p" });
     this.keys = make("span", { class: "soft" });
     root.append(make("p", { class: "demo-tools" }, this.keys, this.toggle), this.list);
@@ -70,19 +75,41 @@ class DemosView {
 
   /** Loads the demos once, and the cluster's capacity setting each time. */
   async #load() {
-    if (!this.rows.length) {
-      const { demos } = await this.actions.request("GET", "/page/demos.json");
-      this.rows = demos.map((demo) => makeRow(demo, (start) => this.#start(demo, start)));
-      for (const { start } of this.rows) start.disabled = true;
-      this.items.append(...this.rows.map(({ box }) => box));
+    if (!this.items.querySelector("[data-demo]")) {
+      const demos = await this.actions.request("GET", "/v1/demos");
+      this.items.append(...demos.map((demo) => this.#addRow(demo, { name: demo.name })));
     }
     this.capacity = (await this.actions.request("GET", "/v1/capacity?last=1")).capacity;
   }
 
-  #start(demo, startButton) {
+  /** Lists a user's file first, with its errors if it has any. */
+  async #open(picker) {
+    const [chosen] = picker.files;
+    if (!chosen) return;
+    // Choosing the same file again, after an edit, must be a change too.
+    picker.value = "";
+    try {
+      if (chosen.size > fileBytesMax) throw new Error("A demo file has at most 1 MB.");
+      const file = { name: chosen.name, text: await chosen.text() };
+      this.items.prepend(this.#addRow(await this.actions.request("POST", "/v1/demos/open", file), file));
+      report(this.problem, "");
+    } catch (error) {
+      report(this.problem, error.message, true);
+    }
+    this.actions.redraw();
+  }
+
+  #addRow(demo, file) {
+    const row = makeRow(demo, (start) => this.#start(demo, file, start));
+    row.start.disabled = true;
+    this.rows.push(row);
+    return row.box;
+  }
+
+  #start(demo, file, startButton) {
     const { actions } = this;
-    actions.deferReload(Boolean(demo.ring));
-    this.player = new DemoPlayer(new DemoRun(demo, actions), actions, () => {
+    actions.deferReload(true);
+    this.player = new DemoPlayer(new DemoRun(demo, file, actions), actions, () => {
       this.player.box.remove();
       [this.player, this.list.hidden, startButton.disabled] = [null, false, false];
       startButton.focus();
@@ -122,7 +149,7 @@ class DemosView {
   }
 
   #moveFocus(direction) {
-    const buttons = this.rows.map(({ start }) => start).filter(({ disabled }) => !disabled);
+    const buttons = [...this.items.querySelectorAll("button:enabled")];
     const index = buttons.indexOf(document.activeElement);
     buttons.at(index < 0 ? 0 : (index + direction) % buttons.length)?.focus();
   }

@@ -23,16 +23,18 @@ function describeMoves(moves, { isInProgress }, region) {
 }
 
 /** `moves` are those of the table that is shown, or null if it is newer than the change. */
-export function drawComparison({ change, moves, region }) {
+export function drawComparison({ change, moves, region, isLesson }) {
   const row = (title, measure) => make("tr", {}, make("th", { scope: "row" }, title), [change.ring, change.modulo].map((method) => {
     const [share, text] = measure(method);
     return make("td", { style: { "--share": percent(share) } }, text);
   }));
-  const isClose = change.replicas > 0 && change.modulo.replicas < 2 * change.ring.replicas;
+  // A lesson compares over all hashes, because a few partitions can move alike under both methods.
+  const countsReplicas = change.replicas > 0 && !isLesson;
+  const isClose = countsReplicas && change.modulo.replicas < 2 * change.ring.replicas;
   return [
     make("table", {}, headRow(["What moves", "this ring", "hash mod N"]), make("tbody", {},
       row("Hashes with a new first node", ({ partsPerMillion }) => [partsPerMillion / 1e6, percent(partsPerMillion / 1e6)]),
-      change.replicas > 0 && row("Replicas to copy", ({ replicas }) => [replicas / change.replicas, `${replicas} of ${change.replicas}`]))),
+      countsReplicas && row("Replicas to copy", ({ replicas }) => [replicas / change.replicas, `${replicas} of ${change.replicas}`]))),
     moves && make("p", { class: "ring-note" }, describeMoves(moves, change, region)),
     isClose && make("p", { class: "ring-caveat" }, "The ring's advantage grows with nodes and partitions."),
   ];

@@ -176,7 +176,7 @@ export class RingFigure {
     this.phases.forEach((phase, i) => { phase.ariaPressed = this.showsBefore === (i === 0); });
     const ids = new Set(partitions.map(({ id }) => id));
     const tookPart = change.formerLayout.walks.some((former) => ids.has(former.partition));
-    this.renderComparison({ change: { ...change, formerLayout: null }, moves: tookPart ? moves : null, region });
+    this.renderComparison({ change: { ...change, formerLayout: null }, moves: tookPart ? moves : null, region, isLesson: this.isDemo });
   }
 }
 

@@ -64,6 +64,10 @@ export function scrollBox(label, ...children) {
 export const headRow = (labels) =>
   make("thead", {}, make("tr", {}, labels.map((label) => make("th", { scope: "col" }, label))));
 
+/** Returns a table of text, whose first row has the headings. */
+export const drawGrid = ([headings, ...rows]) => make("table", { class: "data-grid" }, headRow(headings),
+  make("tbody", {}, rows.map((row) => make("tr", {}, row.map((cell) => make("td", {}, cell))))));
+
 /**
  * Returns a function that renders `root` again when its data has changed. Elements with a `data-id`
  * keep their focus and whether they are open.

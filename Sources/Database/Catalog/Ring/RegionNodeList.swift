@@ -145,7 +145,9 @@ public struct RegionNodeList: Equatable, Sendable {
         let members = self.eligibleMembers(atLeast: self.replicationFactor).sorted {
             $0.node < $1.node
         }
-        if members != self.ring.members { self.ring = HashRing(members) }
+        if members != self.ring.members {
+            self.ring = HashRing(members, tokensPerNode: self.ring.tokensPerNode)
+        }
         let candidates = self.eligibleMembers(atLeast: 3)
         var chosen: [RingMember] = []
         for member in candidates where !chosen.contains(where: { $0.zone == member.zone }) {

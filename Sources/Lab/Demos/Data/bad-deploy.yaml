@@ -1,44 +1,44 @@
 title: A bad deployment
 summary: A bad write replicates, and a point-in-time restore undoes it.
-second: restored
-number: rings
+regions: [us-east-1, eu-west-1]
+replication: none
+tables: [{name: orders, key: id}]
 setup:
-  - prepare: {order-1: 1, order-2: 1, order-3: 1}
-  - enable-pitr: $table
-readings: {rings: {sum: $table}, restored: {sum: $second}}
+  - "INSERT INTO orders VALUE {'id': 'order-1', 'rings': 1}"
 steps:
-  - text: >-
-      There are three orders of one ring each, and point-in-time recovery (PITR) is on. A bug in {a}
-      sets them all to 0.
-    button: Deploy the bug
-    run:
-      # The restore time is in milliseconds, so it must not share one with a write.
-      - sleep: 5
-      - {dynamodb: DescribeContinuousBackups, select: $it.body.ContinuousBackupsDescription}
-      - {value: $it.PointInTimeRecoveryDescription.LatestRestorableDateTime, as: time}
-      - sleep: 5
-      - put: {order-1: 0, order-2: 0, order-3: 0}
-      - {sum: $table, in: $b, is: 0, waits: true, as: rings}
-    mark: {reading: rings, in: $b, text: corrupted}
-    result: "{b} has {rings} rings too. A replica is not a backup."
-  - text: A fourth order arrives. Then restore the table to the time just before the deployment.
-    button: Restore
-    run:
-      - put: {order-4: 1}
-      - {sum: $table, in: $b, is: 1, waits: true, log: ""}
-      - restore: {RestoreDateTime: $time}
-      - {sum: $second, note: (restored), is: 3, as: rings}
-    result: >-
-      The restore is a new table, only in {a}. It has {rings} rings: switching now would lose the
-      fourth order.
-  - text: Add the replica again, and copy the orders that the restored table lacks.
-    button: Replicate and copy
-    run:
-      - replicate: $second
-      - backfill: $second
-      - {sum: $second, in: $b, note: (restored), is: 4, waits: true, as: rings}
-    result: >-
-      {b} has all {rings} rings. Copying was enough for a new item; a valid update to a corrupted
+  - say: There is an order of one ring. Turn on point-in-time recovery (PITR), and note the time.
+  - call: UpdateContinuousBackups
+    in: us-east-1
+    request:
+      TableName: orders
+      PointInTimeRecoverySpecification: {PointInTimeRecoveryEnabled: true}
+  # The restore time is in milliseconds, so it must not share one with a write.
+  - wait: 5ms
+  - call: DescribeContinuousBackups
+    in: us-east-1
+    request: {TableName: orders}
+    save:
+      before: ContinuousBackupsDescription.PointInTimeRecoveryDescription.LatestRestorableDateTime
+  - wait: 5ms
+  - say: A bug in us-east-1 sets the order to 0.
+  - {in: us-east-1, sql: "UPDATE orders SET rings = 0 WHERE id = 'order-1'", expect: ok}
+  - {in: eu-west-1, sql: "SELECT rings FROM orders WHERE id = 'order-1'", until: {rings: 0}}
+  - say: eu-west-1 has 0 rings too. A replica is not a backup.
+  - say: A second order arrives. Then restore the table to the time before the deployment.
+  - {in: us-east-1, sql: "INSERT INTO orders VALUE {'id': 'order-2', 'rings': 1}", expect: ok}
+  - call: RestoreTableToPointInTime
+    in: us-east-1
+    request: {SourceTableName: orders, TargetTableName: restored, RestoreDateTime: $before}
+  - {in: us-east-1, sql: "SELECT rings FROM restored", expect: rings=1}
+  - say: The restore is a new table, only in us-east-1. Switching now would lose the second order.
+  - say: Add the replica again, and copy the order that the restored table lacks.
+  - call: UpdateTable
+    in: us-east-1
+    request: {TableName: restored, ReplicaUpdates: [{Create: {RegionName: eu-west-1}}]}
+  - {in: us-east-1, sql: "INSERT INTO restored VALUE {'id': 'order-2', 'rings': 1}", expect: ok}
+  - {in: eu-west-1, sql: "SELECT id FROM restored WHERE rings = 1", until: 2 items}
+  - say: >-
+      eu-west-1 has both rings. Copying was enough for a new item; a valid update to a corrupted
       item needs manual repair.
 next:
   run bad-deploy: as an experiment

@@ -1,51 +1,21 @@
 title: A stale index
 summary: A query of a global index misses an acknowledged write.
-regions: 1
-number: price
-actions:
-  orders-of:
-    - dynamodb: Query
-      request:
-        IndexName: by-customer
-        KeyConditionExpression: customer = :name
-        ExpressionAttributeValues: {":name": {S: $orders-of}}
-      select: $it.body.Count
-      log: "{in} Query {orders-of}, count → {it}"
-setup:
-  - prepare: {}
-    definition:
-      AttributeDefinitions:
-        - {AttributeName: id, AttributeType: S}
-        - {AttributeName: customer, AttributeType: S}
-      GlobalSecondaryIndexes:
-        - IndexName: by-customer
-          KeySchema: [{AttributeName: customer, KeyType: HASH}]
-          Projection: {ProjectionType: ALL}
-readings: {in the table: {count: $table}, in the index: {orders-of: ada}}
+regions: [us-east-1]
+tables: [{name: orders, key: id, index: customer}]
 steps:
-  - text: Pause the index by-customer, and store an order for Ada.
-    button: Store the order
-    run:
-      - fault: pause-index {table} --region {a}
-      - {put: {order-1: 10}, with: {customer: {S: ada}}}
-      - pending: 1
-    result: The write is acknowledged. Its index entry waits in {a}.
-  - text: List Ada's orders, as her order page would.
-    button: Query the index
-    run:
-      - {count: $table, is: 1, as: stored}
-      - {orders-of: ada, is: 0, as: found}
-    mark: {reading: in the index, in: $a, text: stale}
-    result: >-
-      The table has {stored} order, and the query finds {found}. A global index has no strongly
-      consistent reads.
-  - text: Deliver the pending change to the index.
-    button: Deliver it
-    pendingLeft: 0
-    run:
-      - deliver-all: $table
-      - {orders-of: ada, is: 1, waits: true, as: found}
-    result: The query finds {found} order. To read your own write, get it from the table by its key.
+  - say: Pause the index by-customer, and store an order for Ada.
+  - fault: pause-index orders --region us-east-1
+  - {sql: "INSERT INTO orders VALUE {'id': 'order-1', 'customer': 'Ada'}", expect: ok}
+  - say: The write is acknowledged. Its index entry waits in us-east-1.
+  - say: List Ada's orders, as her order page would.
+  - sql: SELECT id FROM orders."by-customer" WHERE customer = 'Ada'
+    expect: nothing
+  - say: The table has 1 order, and the query finds 0. A global index has no strongly consistent reads.
+  - say: Deliver the pending change to the index.
+  - deliver: all
+  - sql: SELECT id FROM orders."by-customer" WHERE customer = 'Ada'
+    until: 1 item
+  - say: The query finds 1 order. To read your own write, get it from the table by its key.
 next:
   up one-region --detach: three nodes
   table create orders.json: your table, with an index

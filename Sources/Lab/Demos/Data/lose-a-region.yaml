@@ -1,35 +1,27 @@
 title: Lose a region
 summary: A region fails with writes that arrive only after its recovery.
-affects: all of {a}
-number: rings
-setup: [prepare: {order-1: 1}]
-readings: {orders known: {count: $table}}
+regions: [us-east-1, eu-west-1]
+tables: [{name: orders, key: id}]
+setup:
+  - "INSERT INTO orders VALUE {'id': 'order-1'}"
 steps:
-  - text: "{a} takes two more orders. A pause stands in for the replication lag."
-    button: Take two orders
-    run:
-      - fault: pause-replication {a} {b} --table {table}
-      - put: {order-2: 1, order-3: 1}
-      - pending: 2
-      - {count: $table, is: 3, as: taken}
-    result: Both orders are acknowledged, and not yet replicated.
-  - text: "{a} loses power, and customers fail over to {b}."
-    button: Take the region down
-    run:
-      - fault: region-down {a} --shape dead
-      - {count: $table, in: $b, is: 1, as: orders}
-      - {put: {order-4: 1}, in: $b}
-    result: >-
-      {b} had {orders} of {taken} acknowledged orders, and has taken a fourth. The missing orders
-      are the RPO.
-  - text: "{a} recovers."
-    button: Heal
-    run:
-      - heal: all
-      - {count: $table, is: 4, waits: true}
-      - {count: $table, in: $b, is: 4, waits: true, as: orders}
-    result: >-
-      Both regions have all {orders} orders. Resubmitting the missing ones in {b} would have created
+  - say: us-east-1 takes two more orders.
+  - {in: us-east-1, sql: "INSERT INTO orders VALUE {'id': 'order-2'}", expect: ok}
+  - {in: us-east-1, sql: "INSERT INTO orders VALUE {'id': 'order-3'}", expect: ok}
+  - say: Both orders are acknowledged, and not yet replicated.
+  - say: us-east-1 loses power, and customers fail over to eu-west-1.
+  - fault: region-down us-east-1 --shape dead
+  - {in: eu-west-1, sql: "SELECT id FROM orders", expect: 1 item}
+  - {in: eu-west-1, sql: "INSERT INTO orders VALUE {'id': 'order-4'}", expect: ok}
+  - say: >-
+      eu-west-1 had 1 of 3 acknowledged orders, and has taken a fourth. The missing orders are the
+      RPO.
+  - say: us-east-1 recovers.
+  - heal: all
+  - deliver: all
+  - {in: eu-west-1, sql: "SELECT id FROM orders", expect: 4 items}
+  - say: >-
+      Both regions have all 4 orders. Resubmitting the missing ones in eu-west-1 would have created
       duplicates.
 next:
   run lose-a-region: as an experiment

@@ -1,37 +1,29 @@
 title: A lost response
 summary: A write succeeds but returns an error, and its retry applies too.
-regions: 1
-number: stock
-actions:
-  lose-response:
-    - fault: request --effect lost-response --table {table} --operation {lose-response} --nth 1
-setup: [prepare: {tea: 0, coffee: 0}]
-readings: {tea: {get: tea}, coffee: {get: coffee}}
+regions: [us-east-1]
+tables: [{name: shop, key: id}]
+setup:
+  - "INSERT INTO shop VALUE {'id': 'tea', 'stock': 0}"
+  - "INSERT INTO shop VALUE {'id': 'coffee', 'stock': 0}"
 steps:
-  - text: Add 5 to the stock of tea. The response gets lost.
-    button: Add 5
-    run:
-      - lose-response: UpdateItem
-      - {add: {tea: 5}, fails: true}
-      - {get: tea, is: 5, as: stock}
-    result: The client received an error, but the stock is already {stock}.
-  - text: An SDK retries that error automatically.
-    button: Retry
-    run:
-      - add: {tea: 5}
-      - {get: tea, is: 10, as: stock}
-    mark: {reading: tea, in: $a, text: added twice}
-    result: "The stock is {stock}, not 5: the increment was applied twice."
-  - text: Repeat both with coffee, as a transaction with a ClientRequestToken.
-    button: Add 5, and retry
-    run:
-      - lose-response: TransactWriteItems
-      - {transact: {coffee: 5}, token: $table, fails: true}
-      - {transact: {coffee: 5}, token: $table}
-      - {get: coffee, is: 5, as: stock}
-    result: >-
-      The stock is {stock}. DynamoDB recognizes the token for ten minutes, and applies the write
-      once.
+  - say: Add 5 to the stock of tea. The response gets lost.
+  - fault: request --effect lost-response --table shop --nth 1
+  - {sql: "UPDATE shop SET stock = stock + 5 WHERE id = 'tea'", expect: error}
+  - say: The client received an error, but the stock is already 5.
+  - say: An SDK retries that error automatically.
+  - {sql: "UPDATE shop SET stock = stock + 5 WHERE id = 'tea'", expect: ok}
+  - {sql: "SELECT stock FROM shop WHERE id = 'tea'", expect: {stock: 10}}
+  - say: "The stock is 10, not 5: the increment was applied twice."
+  - say: Repeat both with coffee, as a transaction with a ClientRequestToken.
+  - fault: request --effect lost-response --table shop --nth 1
+  - transaction: ["UPDATE shop SET stock = stock + 5 WHERE id = 'coffee'"]
+    token: delivery-17
+    expect: error
+  - transaction: ["UPDATE shop SET stock = stock + 5 WHERE id = 'coffee'"]
+    token: delivery-17
+    expect: ok
+  - {sql: "SELECT stock FROM shop WHERE id = 'coffee'", expect: {stock: 5}}
+  - say: The stock is 5. DynamoDB recognizes the token for ten minutes, and applies the write once.
 next:
   run lost-response: as an experiment
   up --detach: or by hand

@@ -1,33 +1,42 @@
 title: A stale cache
 summary: The table has the new price, and another region's cache the old.
-needs: dax
-number: price
-setup: [prepare: {ring: 10}]
-readings: {table: {get: ring}, cache: {get: ring, cached: true}}
-diagram: [ring]
+regions: [us-east-1, eu-west-1]
+dax: {nodes: 1}
+tables: [{name: shop, key: id}]
+setup:
+  - "INSERT INTO shop VALUE {'id': 'ring', 'price': 10}"
 steps:
-  - text: >-
-      A ring costs 10, and {b} reads that through its DAX cache. Then {a} sets 12, through its own
-      cache.
-    button: Set the price to 12
-    run:
-      - {get: ring, in: $b, cached: true, note: (DAX), is: 10, waits: true}
-      - {put: {ring: 12}, cached: true, note: (DAX)}
-      - {get: ring, in: $b, is: 12, waits: true, as: new}
-      - {get: ring, in: $b, cached: true, note: (DAX), is: 10, as: old}
-    mark: {reading: cache, in: $b, text: stale}
-    result: >-
-      The table in {b} has {new}, but its cache returns {old}: replication bypasses DAX. Customers
-      who fail over to {b} read the old price until the TTL expires.
-  - text: Flush this table from the cache in {b}, as a step of your failover.
-    button: Flush the cache
-    run:
-      - http: POST /v1/dax/flush
-        body: {table: $table, region: $b}
-        log: "{b} DAX nodes flushed → {it.flushed.count()}"
-      - {get: ring, in: $b, cached: true, note: (DAX), is: 12, as: price}
-    result: >-
-      The cache returns {price}. AWS has no flush operation: there, use a short TTL or strongly
+  - say: >-
+      A ring costs 10, and eu-west-1 reads that through its DAX cache. Then us-east-1 sets 12,
+      through its own cache.
+  - call: GetItem
+    in: eu-west-1
+    via: dax
+    request: {TableName: shop, Key: {id: {S: ring}}}
+    until: {price: 10}
+  - call: PutItem
+    in: us-east-1
+    via: dax
+    request: {TableName: shop, Item: {id: {S: ring}, price: {N: "12"}}}
+    until: ok
+  - deliver: all
+  - call: GetItem
+    in: eu-west-1
+    via: dax
+    request: {TableName: shop, Key: {id: {S: ring}}}
+    expect: {price: 10}
+  - say: >-
+      The table in eu-west-1 has 12, but its cache returns 10: replication bypasses DAX. Customers
+      who fail over read the old price until the TTL expires.
+  - say: Flush the cache in eu-west-1, as a step of your failover.
+  - do: dax flush eu-west-1
+  - call: GetItem
+    in: eu-west-1
+    via: dax
+    request: {TableName: shop, Key: {id: {S: ring}}}
+    until: {price: 12}
+  - say: >-
+      The cache returns 12. AWS has no flush operation: there, use a short TTL or strongly
       consistent reads.
 next:
   run stale-cache: as an experiment

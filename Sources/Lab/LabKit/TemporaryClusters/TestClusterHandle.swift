@@ -201,38 +201,15 @@ import UserText
         port: UInt16? = nil,
         timeoutMilliseconds: UInt64 = 120_000
     ) async throws(ClusterError) -> Response {
-        let json = try await self.send(
-            route.makeRequest(
-                request,
-                port: port ?? self.port,
-                timeoutMilliseconds: timeoutMilliseconds
-            )
+        try await self.http.callControlAPI(
+            route,
+            request,
+            port: port ?? self.port,
+            timeoutMilliseconds: timeoutMilliseconds
         )
-        do throws(JSONDecodingError) {
-            return try json.decoded()
-        } catch {
-            throw ClusterError(
-                "cannot read the cluster's response to \(route.path): \(error)",
-                hint: "The cluster may run another version of Atoll. Restart it with this one."
-            )
-        }
     }
 
     private var port: UInt16 { self.state.controlPort }
-
-    private func send(_ request: HTTPClient.Request) async throws(ClusterError) -> JSONValue {
-        switch await self.http.send(request) {
-        case .success(let response) where response.status == 200: return response.json ?? .null
-        case .success(let response):
-            throw ClusterError(
-                (response.json?["error"] ?? response.json?["message"])?.string
-                    ?? "the cluster returned HTTP \(response.status)",
-                hint: response.json?["hint"]?.string ?? ""
-            )
-        case .failure(let failure):
-            throw ClusterError("the cluster did not respond: \(failure.description)", hint: "")
-        }
-    }
 
     /// Calls a service beside DynamoDB, as the gateway does for a client.
     public func callService(
@@ -249,7 +226,7 @@ import UserText
         ]
         let query = parts.map { "\($0)=\(PercentCoding.encoded($1))" }.joined(separator: "&")
         let url = "/v1/service?" + query
-        return try await self.send(
+        return try await self.http.sendToCluster(
             .init("POST", url, port: self.port, body: body, timeoutMilliseconds: 30_000)
         )
     }

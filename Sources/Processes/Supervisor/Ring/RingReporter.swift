@@ -167,3 +167,18 @@ import UserText
         )
     }
 }
+
+extension PlacedRing {
+    fileprivate init(
+        of region: String,
+        in membership: ClusterMembership,
+        partitions: [SupervisorAPI.PartitionsResponse.Partition]
+    ) {
+        self.init(
+            of: region,
+            in: membership.layout,
+            replicationFactor: membership.replicationFactor,
+            partitions: partitions
+        )
+    }
+}

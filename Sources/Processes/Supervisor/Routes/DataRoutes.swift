@@ -12,13 +12,7 @@ import UserText
 
 /// Serves tables, items and the request log.
 extension Supervisor {
-    private static let operations = [
-        "GetItem", "PutItem", "UpdateItem", "DeleteItem", "Query", "Scan", "ExecuteStatement",
-        "ExecuteTransaction",
-        "BatchGetItem", "BatchWriteItem", "TransactGetItems", "TransactWriteItems", "CreateTable",
-        "DescribeTable", "UpdateTable", "DeleteTable", "DescribeContinuousBackups",
-        "UpdateContinuousBackups", "RestoreTableToPointInTime",
-    ]
+    private static let operations: [String] = SupervisorAPI.DynamoDBRequest.operations
 
     func addDataRoutes(to router: inout Router) {
         let telemetry = self.telemetry

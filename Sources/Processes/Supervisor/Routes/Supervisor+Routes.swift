@@ -4,7 +4,6 @@ import ClusterProcesses
 import CommandKit
 import ControlAPI
 import ControlServer
-import DemoCatalog
 import HTTP
 import JSON
 import Telemetry
@@ -42,13 +41,17 @@ extension Supervisor {
         self.addClusterRoutes(to: &router)
         self.addServiceRoutes(to: &router)
         self.addDashboardRoutes(to: &router)
-        DemoRoutes(self).add(to: &router)
         self.addRawResponseRoutes(to: &router)
         Self.allowRemoteChanges(in: &router)
         // The token must not replace an access key.
-        if self.cluster.topology.security.signatures != .checked {
-            Self.allowRemoteDataAccess(in: &router)
-        }
+        let allowsRemoteData = self.cluster.topology.security.signatures != .checked
+        if allowsRemoteData { Self.allowRemoteDataAccess(in: &router) }
+        self.plugins.addDemoRoutes(
+            &router,
+            self.cluster.ports.control,
+            allowsRemoteData,
+            self.cluster.loop
+        )
         return router
     }
 
@@ -79,21 +82,17 @@ extension Supervisor {
         router.allowRemote(SupervisorAPI.startLoad)
         router.allowRemote(SupervisorAPI.stopLoad)
         router.allowRemote(SupervisorAPI.deleteDemoTable)
-        DemoRoutes.allowRemote(in: &router)
     }
 
     private func serveDashboardPage(_ request: ControlRequest) -> ServerResponse? {
-        if request.method == .get, request.path == "/page/demos.json" {
-            return .file(DemoFiles.catalog.serialized(), .json)
-        }
-        return self.timeline.serveDashboard(
+        self.timeline.serveDashboard(
             request,
             token: self.server?.crossOriginGuard.token ?? ""
         )
     }
 
     private func addFaultParsingRoute(to router: inout Router) {
-        let parse = self.parseFault
+        let parse = self.plugins.parseFault
         router.add(AuxiliaryHTTPRoutes.parseFault) { (request, _) async throws(APIError) in
             do throws(ClusterError) {
                 return try parse(request.words)

@@ -79,6 +79,10 @@ extension ClusterPlan {
         public var zone: String
         /// The ring name of the node whose positions the spare takes over, or nil for its own.
         public var ringName: String?
+        /// A name in place of the generated one.
+        ///
+        /// Scenario files do not store it.
+        public var name: String?
 
         public init(region: Int, zone: String, ringName: String? = nil) {
             self.region = region

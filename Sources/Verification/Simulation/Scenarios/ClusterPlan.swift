@@ -37,6 +37,8 @@ public struct ClusterPlan: Equatable, Sendable {
     public var partitionsPerTable = 4
     /// Whether the nodes choose each table's ID so that it uses every node of its region.
     public var spreadsNewTables = false
+    /// The points of each node on its region's ring.
+    public var ringPoints: Int = PlacementLimits.tokensPerNode
     public var usesHybridClocks = true
     public var durability: Durability = .process
     public var transport: Transport = .values
@@ -152,7 +154,8 @@ public struct ClusterPlan: Equatable, Sendable {
             members.append(
                 .init(
                     id: NodeID(UInt16(members.count)),
-                    name: "\(self.regions[spare.region].name)-\(spare.zone)-new\(position + 1)",
+                    name: spare.name
+                        ?? "\(self.regions[spare.region].name)-\(spare.zone)-new\(position + 1)",
                     region: RegionID(UInt8(spare.region)),
                     zone: spare.zone,
                     isInitialMember: false,
@@ -160,7 +163,9 @@ public struct ClusterPlan: Equatable, Sendable {
                 )
             )
         }
-        return ClusterLayout(regions: self.regions.map(\.name), members: members)
+        var layout = ClusterLayout(regions: self.regions.map(\.name), members: members)
+        layout.tokensPerNode = self.ringPoints
+        return layout
     }
 
     /// The names that made-up regions are given, in order.

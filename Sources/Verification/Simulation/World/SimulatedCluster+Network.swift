@@ -23,7 +23,10 @@ extension SimulatedCluster {
             to: to,
             at: self.now
         )
-        if path.dropFrameIfCut() { return }
+        if path.dropFrameIfCut() {
+            if self.onSend != nil { self.reportSend(content, on: path, arrivingAt: nil) }
+            return
+        }
         if self.filter != nil || self.messageTriggers != nil,
             !self.passesMessageFilters(content, from: from, to: to)
         {
@@ -38,6 +41,13 @@ extension SimulatedCluster {
         guard let message = content.message else { return true }
         return self.filter?(message, from, to) ?? true
             && self.messageTriggers?.allowsSending(message, from: from) ?? true
+    }
+
+    @inline(never)
+    private func reportSend(_ content: FrameContent, on path: NetworkPath, arrivingAt: Instant?) {
+        guard let message = LinkMessage(content, on: path, sentAt: self.now, dueAt: arrivingAt)
+        else { return }
+        self.onSend?(message)
     }
 
     /// Queues a complete frame at its receiver for the link's delay.
@@ -59,6 +69,7 @@ extension SimulatedCluster {
             return
         }
         let at = max(delivery, self.now + Self.loopback)
+        if self.onSend != nil { self.reportSend(content, on: path, arrivingAt: at) }
         path.frames.append(
             InFlightFrame(
                 at: at,

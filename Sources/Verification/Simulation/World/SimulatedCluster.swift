@@ -47,6 +47,8 @@ final class SimulatedCluster {
     @exclusivity(unchecked) var overdueRequest: String?
     /// Sees every message before it is sent; one that does not pass is lost.
     @exclusivity(unchecked) var filter: ((_ message: Message, _ from: Int, _ to: Int) -> Bool)?
+    /// Sees every message as it enters its link, and cannot change the run.
+    @exclusivity(unchecked) var onSend: ((LinkMessage) -> Void)?
     /// Handles function calls instead of the simulated functions, if set.
     var functionCallHandler: ((_ call: LambdaInvocation, _ machine: Int) -> Void)?
     /// Receives the effects that confirm stale reads and deliveries.

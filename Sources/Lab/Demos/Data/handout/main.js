@@ -1,18 +1,19 @@
 // Shows one view of the handout, and handles its buttons and keys.
 import { RingFigure } from "atoll/ring-figure.js";
+import { drawGrid } from "atoll/widgets.js";
 import { makeOrderViews } from "handout/orders.js";
-import { demo, diagram, list, make, paragraph, regionCards } from "handout/parts.js";
+import { demos, diagram, list, make, paragraph, regionCards, selectDemo } from "handout/parts.js";
 
 /** A presentation remote sends PageDown and PageUp. */
 const directions = { ArrowRight: 1, PageDown: 1, " ": 1, ArrowLeft: -1, PageUp: -1 };
-const [main, back, next, place] =
-  ["main", "#back", "#next", "#place"].map((selector) => document.querySelector(selector));
+const [main, back, next, place, chooser] =
+  ["main", "#back", "#next", "#place", "header select"].map((selector) => document.querySelector(selector));
 
 function makeStepsView({ slides }) {
   let index = 0;
   const ownFigure = new RingFigure({ isDemo: true });
   function drawSlide(index, figure) {
-    const { text, log, result, rows, ring } = slides[index];
+    const { text, log, result, rows, table, ring } = slides[index];
     if (ring) {
       // The figure measures itself, so it draws once it is on the page.
       queueMicrotask(() => figure.draw(ring));
@@ -20,7 +21,8 @@ function makeStepsView({ slides }) {
     }
     return [
       paragraph("narration", text), rows.length > 0 && regionCards(rows),
-      slides.some(({ events }) => events.length) &&
+      table.length > 0 ? make("div", { className: "table", tabIndex: 0 }, drawGrid(table))
+        : slides.some(({ events }) => events.length) &&
         diagram(slides.slice(0, index + 1).flatMap(({ events }) => events)),
       list("log", log), paragraph("result", result),
     ];
@@ -36,34 +38,46 @@ function makeStepsView({ slides }) {
   };
 }
 
-const views = [demo.slides.length && makeStepsView(demo), demo.orders && makeOrderViews(show)]
-  .flat().filter(Boolean);
+const views = demos.flatMap((demo) => {
+  selectDemo(demo);
+  return [demo.slides.length && makeStepsView(demo), demo.orders && makeOrderViews(show)]
+    .flat().filter(Boolean).map((view) => Object.assign(view, { demo }));
+});
 const tabs = views.map((view) => make("button", { onclick: () => show(view) }, view.name));
+const firstViewOf = (index) => views.find(({ demo }) => demo === demos[index]);
+/** The last step of one demo leads to the next demo, and the first step back to the previous one. */
+const neighborOf = (view, direction) => view.hasNext && firstViewOf(demos.indexOf(view.demo) + direction);
 let current;
 
 function show(view) {
   current = view;
+  selectDemo(view.demo);
+  document.title = document.querySelector("h1").textContent = view.demo.title;
+  chooser.value = demos.indexOf(view.demo);
+  const ownCount = views.filter(({ demo }) => demo === view.demo).length;
+  tabs.forEach((tab, index) => tab.hidden = ownCount === 1 || views[index].demo !== view.demo);
   main.replaceChildren(...view.draw().filter(Boolean));
   main.querySelector(".space-time")?.scrollTo(1e6, 0);
   tabs.forEach((tab, index) => tab.ariaPressed = views[index] === view);
   // Disabling a button would drop the keyboard focus.
-  back.ariaDisabled = !view.canMove(-1);
-  next.ariaDisabled = !view.canMove(1);
+  back.ariaDisabled = !view.canMove(-1) && !neighborOf(view, -1);
+  next.ariaDisabled = !view.canMove(1) && !neighborOf(view, 1);
   next.hidden = !view.hasNext;
   place.textContent = view.place();
   scrollTo(0, 0);
 }
 
 function move(direction) {
-  if (!current.canMove(direction)) return;
-  current.move(direction);
+  if (current.canMove(direction)) current.move(direction);
+  else if (neighborOf(current, direction)) current = neighborOf(current, direction);
+  else return;
   show(current);
 }
 
 addEventListener("keydown", (event) => {
   const { key, target } = event;
   const owner = target.closest(key === " " ? "button, select" : ".space-time");
-  const isTaken = owner && (key === " " || owner.scrollWidth > owner.clientWidth);
+  const isTaken = target === chooser || owner && (key === " " || owner.scrollWidth > owner.clientWidth);
   if (event.ctrlKey || event.metaKey || event.altKey || isTaken) return;
   const choices = [...main.querySelectorAll("button")];
   const step = { ArrowDown: 1, ArrowUp: -1 }[key];
@@ -74,8 +88,13 @@ addEventListener("keydown", (event) => {
 });
 /** Fills the part of the page that replaces the current view on paper. */
 function setPrinting(isOn) {
-  const pages = isOn ? views.flatMap((view) => view.print?.() ?? []) : [];
-  document.getElementById("paper").replaceChildren(...pages.map((page) => make("section", {}, page)));
+  const pages = (isOn ? views : []).flatMap((view, index) => {
+    selectDemo(view.demo);
+    const title = demos.length > 1 && views[index - 1]?.demo !== view.demo && make("h1", {}, view.demo.title);
+    return (view.print?.() ?? []).map((page, place) => make("section", {}, place === 0 && title, page));
+  });
+  selectDemo(current.demo);
+  document.getElementById("paper").replaceChildren(...pages);
 }
 
 addEventListener("beforeprint", () => setPrinting(true));
@@ -83,6 +102,8 @@ addEventListener("afterprint", () => setPrinting(false));
 matchMedia("print").addEventListener("change", ({ matches }) => setPrinting(matches));
 back.onclick = () => move(-1);
 next.onclick = () => move(1);
-document.title = document.querySelector("h1").textContent = demo.title;
-if (tabs.length > 1) document.getElementById("modes").append(...tabs);
+chooser.append(...demos.map(({ title }, index) => make("option", { value: index }, `${index + 1}. ${title}`)));
+chooser.onchange = () => show(firstViewOf(chooser.value));
+chooser.hidden = demos.length === 1;
+document.getElementById("modes").append(...tabs);
 show(views[0]);

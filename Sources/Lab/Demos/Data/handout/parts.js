@@ -1,7 +1,13 @@
 // The parts of a slide. The author's text only ever becomes text nodes.
 import { drawSpaceTime } from "page/space-time.js";
 
-export const demo = JSON.parse(document.getElementById("demo").textContent);
+export const demos = JSON.parse(document.getElementById("demo").textContent);
+/** The demo that the other parts draw. */
+export let demo = demos[0];
+
+export function selectDemo(chosen) {
+  demo = chosen;
+}
 
 export function make(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties);
