@@ -75,7 +75,7 @@ test("a repeating fault is shown between its occurrences, and not after the last
 test("a demo names what the cluster lacks", () => {
   assert.equal(blockingCondition({ regions: 2 }, film({})), null);
   assert.deepEqual(missingPrerequisite({ regions: 3 }, film({}), "off"),
-    { text: "Needs 3 regions; this cluster has 2.", command: "atoll up three-regions" });
+    { text: "Needs 3 regions; this cluster has 2.", command: "atoll up --regions 3" });
   assert.equal(blockingCondition({ regions: 2 }, film({ states: ["ready", "dead"] })), "Needs there to be up.");
   assert.equal(blockingCondition({ regions: 1 }, film({ states: ["ready", "dead"] })), null);
 });

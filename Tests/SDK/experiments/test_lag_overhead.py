@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from experiments.test_run import run
 
 TOPOLOGY = """
@@ -23,6 +25,7 @@ expect: [lag max <= 200ms, lag max < 100ms, lag max < 100s]
 """
 
 
+@pytest.mark.real_time
 def test_only_a_limit_that_the_link_meets_is_inconclusive(tmp_path):
     (tmp_path / "link.yaml").write_text(TOPOLOGY)
     _, report = run(tmp_path, EXPERIMENT)
