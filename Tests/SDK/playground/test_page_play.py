@@ -19,7 +19,7 @@ def page(browser, tmp_path):
     with playing(tmp_path) as play:
         page = chromium.Page(browser, play.url)
         page.tab.set_default_timeout(SECONDS * 1000)
-        page.shows("Lose a write, then save it")
+        page.shows("Lose a write, then save it", "0.0000 s")
         yield page
         page.tab.goto("about:blank")
 
@@ -124,3 +124,10 @@ def test_an_item_stays_text_and_an_error_names_its_cause(page):
     statement.press("Enter")
     page.shows("unknown table 'nowhere'")
     assert page.tab.locator("img").count() == 0
+
+
+def test_load_sets_the_cluster_in_motion(page):
+    page.tab.get_by_label("Load").select_option("20")
+    page.tab.get_by_role("button", name="Lag", exact=True).click()
+    page.shows("Pause", "requests are served")
+    assert not page.complaints

@@ -13,7 +13,7 @@ import Simulation
     /// Several steps can have one time, so it also counts the steps.
     public struct Position: ControlAPIMessage {
         public var branch: Int = 0
-        @ZeroIfAbsent public var atUs: UInt64 = 0
+        public var atUs: UInt64 = 0
         /// The steps that have run; nil means all up to that time.
         @OmitIfNil public var done: Int?
         public init() {}

@@ -27,7 +27,7 @@ export function makeActions(root, session) {
   const statement = textInput({ required: true, maxlength: 2000 });
   const read = select(["strong", "eventual"]);
   const rate = select(rates.map((each) => [each, each ? `${each} requests/s` : "none"]), {
-    onchange: () => session.act({ load: rate.value === "0" ? "stop" : `${rate.value}/s` }),
+    onchange: () => act({ load: rate.value === "0" ? "stop" : `${rate.value}/s` }),
   });
   const send = make("button", { class: "primary" });
   const regionName = () => session.frame.regions[session.selection.region].name;
