@@ -41,6 +41,7 @@ def test_changes_that_arrive_by_themselves_conflict(tmp_path, cluster):
         {"show": "lag", "until": {"pending": 0}},
     ]
     slides = play(tmp_path, *steps, replication="100ms", **cluster)
+    assert sorted(column(slides[-1], "from")) == [EU, US]
     assert (column(slides[-2], "lost"), column(slides[-2], "won")) == (
         [f"n=1 ({US})"],
         [f"n=5 ({EU})"],
@@ -62,6 +63,23 @@ def test_a_file_shows_an_election(tmp_path, cluster):
     leader = column(before, "node")[column(before, "role").index("leader")]
     assert leader in killed["log"][0] and leader not in column(after, "node")
     assert max(map(int, column(after, "term"))) > max(map(int, column(before, "term")))
+
+
+@pytest.mark.parametrize("fault", ["kill {}", "freeze {}", "partition {} rest"])
+@pytest.mark.parametrize("region", [US, EU])
+def test_a_change_is_delivered_while_a_node_fails(tmp_path, fault, region):
+    steps = [{"fault": fault.format(f"{region}-a")}, {"wait": "2s"}]
+    steps += [{"in": US, "sql": ADD, "expect": "ok"}, {"in": EU, "sql": READ, "expect": {"n": 0}}]
+    steps += [{"deliver": "all"}, {"in": EU, "sql": READ, "expect": {"n": 1}}]
+    slides = play(tmp_path, *steps, nodes=3)
+    assert ("deliver", 1) in events(slides)
+
+
+def test_a_new_leader_delivers_nothing_from_the_setup(tmp_path):
+    steps = [{"fault": f"kill {US}-{node}"} for node in "abc"] + [{"heal": "all"}, {"wait": "2s"}]
+    steps += [{"in": US, "sql": ADD, "expect": "ok"}, {"deliver": "all"}]
+    log = play(tmp_path, *steps, nodes=3, seed=1)[-1]["log"]
+    assert log == [f"deliver a n=1 from {US} to {EU}"]
 
 
 def test_a_ring_of_few_points_places_the_replicas(tmp_path):

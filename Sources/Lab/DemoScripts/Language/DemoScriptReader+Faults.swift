@@ -20,6 +20,10 @@ extension DemoScriptReader {
         do {
             let fault = try self.parseFault(text)
             if let name = fault.unsimulatedPart { self.realParts.append((node.line, name)) }
+            // A real region cannot list all of its pending changes while one of its nodes fails.
+            if fault.isOnNodes, self.script.hasDeliveries {
+                self.simulatedParts.append((node.line, "a fault on a node without replication"))
+            }
             _ = fault.request.mappingTableNames {
                 if $0 != DemoScript.Table.forLoad.name { self.requireTable($0, line: node.line) }
                 return $0

@@ -52,7 +52,15 @@ extension ClusterBackend: ClusterObserver {
 
     func readLag(of table: String) async throws(ClusterError) -> [LinkLag] {
         let entries = try await self.call(SupervisorAPI.lag).lag
-        return entries.filter { $0.base.table == self.storedName(of: table) }.map {
+            .filter { $0.base.table == self.storedName(of: table) }
+        // A link has an entry for each window.
+        let longest = entries.filter { entry in
+            !entries.contains {
+                ($0.base.source, $0.base.destination) == (entry.base.source, entry.base.destination)
+                    && $0.base.window > entry.base.window
+            }
+        }
+        return longest.map {
             LinkLag(
                 source: $0.base.source,
                 destination: $0.base.destination,

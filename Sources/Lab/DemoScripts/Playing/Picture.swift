@@ -190,15 +190,15 @@ extension DemoScript.View.Subject {
 
     private func showStream(of name: String) async throws(ClusterError) -> Picture {
         let table = self.script.tables.first { $0.name == name }
-        let probes = self.script.regions.indices.map { table?.probeKey($0).members?.first?.value }
         var rows: [[String]] = []
         for (index, region) in self.script.regions.enumerated() {
             for record in try await self.readStream(of: name, in: index) {
                 let (change, key) = (record["dynamodb"], record["dynamodb"]?["Keys"])
-                guard key?.members?.contains(where: { probes.contains($0.value) }) == false else {
+                guard let key, table?.isProbe(key, regions: self.script.regions.count) != true
+                else {
                     continue
                 }
-                let item = DiagramEvent.describe(change?["NewImage"] ?? key ?? .null)
+                let item = DiagramEvent.describe(change?["NewImage"] ?? key)
                 rows.append([region, record["eventName"]?.string ?? "", item])
             }
         }

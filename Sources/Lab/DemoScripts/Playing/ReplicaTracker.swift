@@ -29,6 +29,7 @@ import JSON
     var events: [DiagramEvent] = []
     private var changeIDs: [ReplicaState.Change: String] = [:]
     private var keys: [Int] = []
+    private var setup: [Arrival] = []
     /// The versions whose write has been drawn, and the IDs of those that each region has had.
     private var written: [String: ReplicaState.Version] = [:]
     private var seen: [Set<String>]
@@ -42,8 +43,8 @@ import JSON
     func start(with items: Items) async throws(ClusterError) {
         let (copies, requests) = (self.script.regions.count, self.script.requests.count)
         self.state = ReplicaState(items: items, copies: copies, requests: requests)
-        guard !self.script.hasDeliveries else { return }
-        for arrival in try await self.readArrivals(of: items.keys.sorted()).joined() {
+        self.setup = Array(try await self.readArrivals(of: items.keys.sorted()).joined())
+        for arrival in self.setup {
             for region in self.seen.indices { self.seen[region].insert(arrival.id) }
         }
     }
@@ -93,7 +94,19 @@ import JSON
     }
 
     private func readHeldChanges(from region: Int) async throws(ClusterError) -> [PendingChange] {
-        try await self.backend.pendingChanges(from: region).filter { $0.kind == .replication }
+        try await self.backend.pendingChanges(from: region).filter {
+            $0.kind == .replication && !self.isFromSetup($0)
+        }
+    }
+
+    /// A new leader can list a change again that arrived before the first step.
+    private func isFromSetup(_ change: PendingChange) -> Bool {
+        let table = self.script.tables.first { $0.name == change.table }
+        if table?.isProbe(change.key, regions: self.script.regions.count) == true { return true }
+        // A clock that has been set back repeats its last time, so the time alone is not enough.
+        return self.setup.contains {
+            $0.time == change.writtenAtNs && $0.version.item == change.item
+        }
     }
 
     /// Returns false if the change's partition has no leader that could send it.

@@ -110,6 +110,11 @@ extension DemoScript.Table {
         return .object(self.keys.map { .init($0.name, .object([.init($0.type, value)])) })
     }
 
+    func isProbe(_ key: JSONValue, regions: Int) -> Bool {
+        let probes = (0..<regions).map { self.probeKey($0).members?.first?.value }
+        return key.members?.contains { probes.contains($0.value) } == true
+    }
+
     /// The members of CreateTable, without the name.
     fileprivate var definition: JSONValue {
         let makeSchema = { (names: [String]) in
