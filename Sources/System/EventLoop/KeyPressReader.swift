@@ -22,18 +22,6 @@ public final class KeyPressReader {
         tcsetattr(STDIN_FILENO, TCSANOW, &quiet)
     }
 
-    /// Discards pending key presses.
-    public func discardInput() { tcflush(STDIN_FILENO, TCIFLUSH) }
-
-    /// Whether a key was pressed since the last check.
-    public var wasPressed: Bool {
-        var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
-        guard poll(&entry, 1, 0) > 0 else { return false }
-        // A key such as an arrow sends several bytes.
-        var bytes = [UInt8](repeating: 0, count: 64)
-        return read(STDIN_FILENO, &bytes, bytes.count) > 0
-    }
-
     /// Restores the terminal's original settings.
     public func restoreTerminalSettings() { tcsetattr(STDIN_FILENO, TCSAFLUSH, &self.former) }
 }

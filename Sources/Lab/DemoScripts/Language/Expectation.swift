@@ -24,14 +24,6 @@ struct Expectation: Sendable {
         return text == "error" ? .anyError : .text(text)
     }
 
-    /// Whether an error is among the expected results.
-    var allowsErrors: Bool {
-        switch self.result {
-        case .text, .anyError: true
-        case .itemCount, .values: false
-        }
-    }
-
     /// Takes a request's result as ``ValueTable`` stores it, and as text.
     func isMet(by result: JSONValue, text: String) -> Bool {
         switch self.result {
