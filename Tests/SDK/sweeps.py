@@ -23,10 +23,13 @@ SEED = commit_seed()
 os.environ["ATOLL_TEST_SEED"] = str(SEED)
 
 
-def sweep(seeds, in_ci):
-    """Returns a parameter for each seed. CI runs `in_ci` of them, and the release tier the rest."""
-    chosen = random.Random(SEED).sample(seeds, in_ci)
-    return [seed if seed in chosen else release_only(seed) for seed in seeds]
+def sweep(cases, in_ci):
+    """Returns a parameter for each case. CI runs `in_ci` of them, and the release tier the rest."""
+    chosen = random.Random(SEED).sample(range(len(cases)), in_ci)
+    return [
+        case if index in chosen else release_only(*(case if isinstance(case, tuple) else [case]))
+        for index, case in enumerate(cases)
+    ]
 
 
 def release_only(*values, **options):

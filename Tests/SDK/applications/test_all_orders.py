@@ -81,7 +81,7 @@ def lasting(report):
     }
 
 
-@pytest.mark.parametrize("case", sweep(list(CASES), in_ci=4))
+@pytest.mark.parametrize("case", sweep(list(CASES), in_ci=3))
 def test_a_flaw_fails_under_its_name(tmp_path, case):
     journey, keys, expected = CASES[case]
     status, report = play(tmp_path, journey, **keys)
@@ -89,7 +89,7 @@ def test_a_flaw_fails_under_its_name(tmp_path, case):
     assert expected in lasting(report)
 
 
-@pytest.mark.parametrize("case", sweep(list(CASES), in_ci=4))
+@pytest.mark.parametrize("case", sweep(list(CASES), in_ci=3))
 def test_a_sound_twin_passes_the_same_kind_of_trial(tmp_path, case):
     journey, keys, (_, kind) = CASES[case]
     status, report = play(tmp_path, journey, **keys | {"env": keys.get("env", {}) | {"SOUND": "1"}})
@@ -132,6 +132,7 @@ def test_a_stream_function_must_act_in_one_region(tmp_path, mails, consistency):
     assert (("repeated call", "plain") in lasting(report)) == (mails == "all")
 
 
+@pytest.mark.release
 def test_the_example_passes_on_the_table_that_it_suggests(tmp_path):
     options = {"cwd": tmp_path, "env": environment(tmp_path), "check": False}
     subprocess.run([BINARY, "example", "signup"], **options)
@@ -202,12 +203,20 @@ def test_a_rule_that_nothing_exercised_is_inconclusive(tmp_path):
 
 @pytest.mark.parametrize(
     "journey, options, keys, advice",
-    [
-        (STOCK, ["--trial", "plain-1"], BANK, "nothing called the outside service bank"),
-        (["POST /stock/{n}", final("GET /padded/{n}")], ["--trial", "plain-1"], {}, "64 KiB"),
-        # Five changing calls of two rivals have hundreds of orders.
-        (STOCK[:1] * 4 + STOCK, ["--budget", "1s"], {"env": {"SOUND": "1"}} | STRONG, "--budget"),
-    ],
+    sweep(
+        [
+            (STOCK, ["--trial", "plain-1"], BANK, "nothing called the outside service bank"),
+            (["POST /stock/{n}", final("GET /padded/{n}")], ["--trial", "plain-1"], {}, "64 KiB"),
+            # Five changing calls of two rivals have hundreds of orders.
+            (
+                STOCK[:1] * 4 + STOCK,
+                ["--budget", "1s"],
+                {"env": {"SOUND": "1"}} | STRONG,
+                "--budget",
+            ),
+        ],
+        in_ci=1,
+    ),
     ids=["outside", "body", "budget"],
 )
 def test_a_search_with_a_gap_is_inconclusive(tmp_path, journey, options, keys, advice):

@@ -16,6 +16,7 @@ import pytest
 from conftest import BINARY
 from experiments.test_run import environment, run
 from report_page import report_page
+from sweeps import sweep
 
 from applications.test_customers import ROUTER
 from applications.test_journeys import NO_FAULT, script
@@ -141,13 +142,16 @@ def test_a_step_that_accepts_every_rival_is_not_exclusive(tmp_path):
 
 @pytest.mark.parametrize(
     ("keys", "limit", "failed"),
-    [
-        ({"recheck": True}, "rto < 1s", []),
-        ({"recheck": True}, "stale reads = 0", ["stale reads"]),
-        ({"recheck": "5s"}, "rto < 1s", []),
-        ({"recheck": "300ms"}, "rto < 1s", ["wrong answers"]),
-        ({"fresh": True}, "rto < 1s", ["wrong answers"]),
-    ],
+    sweep(
+        [
+            ({"recheck": True}, "rto < 1s", []),
+            ({"recheck": True}, "stale reads = 0", ["stale reads"]),
+            ({"recheck": "5s"}, "rto < 1s", []),
+            ({"recheck": "300ms"}, "rto < 1s", ["wrong answers"]),
+            ({"fresh": True}, "rto < 1s", ["wrong answers"]),
+        ],
+        in_ci=2,
+    ),
 )
 def test_the_file_decides_what_a_stale_read_means(tmp_path, keys, limit, failed):
     journey = ["POST /late/{n}", {"call": "GET /late/{n}", **keys}]
@@ -185,28 +189,31 @@ STRONG = {"topology": "three-regions", "consistency": "strong", "router": LATENC
 
 @pytest.mark.parametrize(
     ("journey", "keys", "kind", "prolonged_by"),
-    [
-        (READ_ORDER, {"fault": "pause-index shop --for 4s"}, "paused-index", None),
-        (["POST /pay/{n}"], {"fault": THROTTLE}, "throttling", "checks-passed"),
-        (
-            ["POST /forward/{n}"],
-            {"fault": f"partition {US} {EU} --for 4s", "router": LATENCY},
-            "cross-region-call",
-            "checks-passed",
-        ),
-        (
-            ["POST /total/{n}"],
-            {"fault": f"slow {US} rest --latency 100ms --for 4s", **STRONG},
-            "replicated-write-conflict",
-            None,
-        ),
-        (
-            ["POST /broken/{n}"],
-            {"fault": f"slow {US} {EU} --latency 10ms --for 3s"},
-            "undetermined",
-            None,
-        ),
-    ],
+    sweep(
+        [
+            (READ_ORDER, {"fault": "pause-index shop --for 4s"}, "paused-index", None),
+            (["POST /pay/{n}"], {"fault": THROTTLE}, "throttling", "checks-passed"),
+            (
+                ["POST /forward/{n}"],
+                {"fault": f"partition {US} {EU} --for 4s", "router": LATENCY},
+                "cross-region-call",
+                "checks-passed",
+            ),
+            (
+                ["POST /total/{n}"],
+                {"fault": f"slow {US} rest --latency 100ms --for 4s", **STRONG},
+                "replicated-write-conflict",
+                None,
+            ),
+            (
+                ["POST /broken/{n}"],
+                {"fault": f"slow {US} {EU} --latency 10ms --for 3s"},
+                "undetermined",
+                None,
+            ),
+        ],
+        in_ci=2,
+    ),
 )
 def test_the_cause_is_what_the_failing_calls_met(tmp_path, journey, keys, kind, prolonged_by):
     status, report = play(tmp_path, journey, expect=["availability > 99%"], **keys)
@@ -219,6 +226,7 @@ def test_the_cause_is_what_the_failing_calls_met(tmp_path, journey, keys, kind, 
     assert report["faults"][0]["wasMet"] == (kind != "undetermined")
 
 
+@pytest.mark.release
 def test_a_set_marks_the_row_whose_fault_met_nobody(tmp_path):
     (tmp_path / "shop.yaml").write_text(describe(tmp_path, READ_ORDER))
     rows = "slow-replication,region-errors"

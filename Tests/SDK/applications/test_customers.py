@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from conftest import BINARY, port_offset, wait_until
 from experiments.test_run import environment, notices, run
+from sweeps import sweep
 
 from applications.test_lost_write_export import EU, US
 from applications.test_router import ECHO, receive, request, running
@@ -96,12 +97,15 @@ def test_a_connection_stays_in_its_region_until_it_ends(tmp_path, limit):
 
 @pytest.mark.parametrize(
     ("operator", "cause"),
-    [
-        (None, "no-failover"),
-        ({"after": "2s", "failback": {"after": "1s"}}, None),
-        ({"after": "2s", "run": "atoll route off $ATOLL_FAILED_REGION"}, None),
-        ({"after": "2s", "run": "exit 3"}, "runbook-failed"),
-    ],
+    sweep(
+        [
+            (None, "no-failover"),
+            ({"after": "2s", "failback": {"after": "1s"}}, None),
+            ({"after": "2s", "run": "atoll route off $ATOLL_FAILED_REGION"}, None),
+            ({"after": "2s", "run": "exit 3"}, "runbook-failed"),
+        ],
+        in_ci=2,
+    ),
     ids=["none", "failback", "runbook", "broken"],
 )
 def test_without_checks_only_the_operator_moves_customers(tmp_path, operator, cause):
@@ -189,7 +193,7 @@ def test_locations_paths_and_relays_lead_to_their_copies(tmp_path):
         assert "/given-up" not in app.received()
 
 
-@pytest.mark.parametrize("mode", ["any-region", "one-region", "your-region"])
+@pytest.mark.parametrize("mode", sweep(["any-region", "one-region", "your-region"], in_ci=1))
 def test_each_write_mode_fails_until_it_is_fixed(tmp_path, mode):
     place = tmp_path / "example"
     command = [BINARY, "example", "write-modes", "--output", place]

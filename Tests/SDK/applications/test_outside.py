@@ -7,6 +7,7 @@ from xml.etree import ElementTree
 import chromium
 import pytest
 from conftest import BINARY
+from sweeps import sweep
 
 from applications.test_functions import counter, notes
 from applications.test_journeys import NO_FAULT, script
@@ -52,11 +53,14 @@ def test_a_function_in_every_region_mails_each_order_twice(tmp_path):
 
 @pytest.mark.parametrize(
     "keys",
-    [
-        {"expect": ["delivered twice = 0"]},
-        {"expect": ["lost = 0"]},
-        {"expect": ["lost < 1000", "delivered twice < 1000"], "verify": "false"},
-    ],
+    sweep(
+        [
+            {"expect": ["delivered twice = 0"]},
+            {"expect": ["lost = 0"]},
+            {"expect": ["lost < 1000", "delivered twice < 1000"], "verify": "false"},
+        ],
+        in_ci=1,
+    ),
     ids=["delivered twice", "lost", "verify"],
 )
 def test_the_cause_names_a_function_that_counts_in_every_region(tmp_path, keys):

@@ -11,6 +11,7 @@ import boto3
 import pytest
 from aws_lambda_powertools.utilities.parser import models
 from conftest import wait_until
+from sweeps import sweep
 
 from applications.test_deployed_tables import table
 from applications.test_function_host import ADDRESSES, ENV, FOLDER, Deployment
@@ -237,7 +238,7 @@ def flatten(value, path=""):
     return set().union(*(flatten(member, f"{path}.{key}") for key, member in value.items()))
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", sweep(SEEDS, in_ci=4))
 def test_a_template_and_its_translation_deploy_alike(api, seed):
     own, translated = describe(api, f"sam{seed}"), describe(api, f"aws{seed}")
     assert len(own["routes"]) >= 3

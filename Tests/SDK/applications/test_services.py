@@ -170,6 +170,7 @@ def test_an_exit_is_always_reported(tmp_path: Path, restart: bool) -> None:
     assert report["services"][0]["exits"][0]["lastOutput"] == "out of ink"
 
 
+@pytest.mark.release
 def test_variables_log_limits_and_services_that_never_stop_writing(tmp_path: Path) -> None:
     value = "a'b\"; touch injected $(touch injected) `touch injected`"
     worker = {

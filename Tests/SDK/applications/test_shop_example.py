@@ -14,6 +14,7 @@ from experiments.test_run import environment as isolated_environment
 browser = chromium.browser
 
 
+@pytest.mark.release
 def test_the_exported_writes_repair_the_shop(tmp_path):
     (tmp_path / "atoll").symlink_to(BINARY)
     environment = {

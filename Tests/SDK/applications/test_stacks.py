@@ -4,6 +4,7 @@ import json
 import pathlib
 import sys
 
+import pytest
 from aws_services.test_fis import run
 
 REGIONS = ["eu-west-2", "eu-west-3"]
@@ -136,6 +137,7 @@ for number in itertools.count():
 """
 
 
+@pytest.mark.release
 def test_the_stacks_composite_alarm_halts_the_template(tmp_path: pathlib.Path) -> None:
     composite = {
         "Type": "AWS::CloudWatch::CompositeAlarm",

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from conftest import BINARY, port_offset
 from experiments.test_run import environment, run
+from sweeps import sweep
 
 from applications.test_functions import counter
 from applications.test_journeys import playing, shop
@@ -41,14 +42,17 @@ def assert_named(status, report, name):
 
 @pytest.mark.parametrize(
     ("words", "name", "options"),
-    [
-        (f"node {EU}-a", f"{EU}-a", []),
-        (f"node {EU}-a", f"{EU}-a", ["--clock", "skip"]),
-        ("gateway", "the gateway", []),
-        ("up", "the supervisor", []),
-        ("process-tree-guard", f"the parent process of api@{US}", []),
-        ("program-supervisor", "the program's parent process", []),
-    ],
+    sweep(
+        [
+            (f"node {EU}-a", f"{EU}-a", []),
+            (f"node {EU}-a", f"{EU}-a", ["--clock", "skip"]),
+            ("gateway", "the gateway", []),
+            ("up", "the supervisor", []),
+            ("process-tree-guard", f"the parent process of api@{US}", []),
+            ("program-supervisor", "the program's parent process", []),
+        ],
+        in_ci=2,
+    ),
     ids=["node", "skipping", "gateway", "supervisor", "guard", "program"],
 )
 def test_a_death_overrides_a_failure(tmp_path, words, name, options):

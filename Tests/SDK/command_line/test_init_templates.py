@@ -164,6 +164,7 @@ def test_the_draft_for_another_input_reaches_its_function(tmp_path, kind):
     assert "delivered twice" in done.stdout if kind == "DynamoDB" else done.returncode == 0
 
 
+@pytest.mark.release
 def test_a_consumer_that_postpones_its_messages_gets_the_time_that_it_would_on_aws(tmp_path):
     template = consumer("SQS", EVENTS["SQS"], table("cart"), Timeout=10)
     redrive = {"deadLetterTargetArn": arn("Dead"), "maxReceiveCount": 2}

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from conftest import BINARY, is_running, wait_until
+from sweeps import sweep
 
 from experiments.test_run import environment
 from experiments.test_run_ends import HEAD, atoll, prepared
@@ -126,7 +127,7 @@ def assert_results(folder: pathlib.Path, expected: dict[Shape, str]) -> None:
     assert not wrong, "\n".join(wrong)
 
 
-@pytest.mark.parametrize("wrapper", WRAPPERS)
+@pytest.mark.parametrize("wrapper", sweep(list(WRAPPERS), in_ci=2))
 def test_an_audit_decides_behind_every_wrapper(tmp_path: pathlib.Path, wrapper: str) -> None:
     expected = {
         (wrapper, line, load, audit): AUDITED[line] if audit else PASS

@@ -1,6 +1,7 @@
 """Atoll's RTO and losses against the record that the client keeps of the same run."""
 
 import pytest
+from sweeps import sweep
 
 from experiments.recovery_runs import OUTAGE, experiment, own_rto, record_of
 from experiments.test_run import figure, notices
@@ -8,14 +9,17 @@ from experiments.test_run import figure, notices
 
 @pytest.mark.parametrize(
     "style",
-    [
-        "fast_failover",
-        "circuit_breaker",
-        "long_backoff",
-        "health_probe",
-        "queue_and_replay",
-        "no_failover",
-    ],
+    sweep(
+        [
+            "fast_failover",
+            "circuit_breaker",
+            "long_backoff",
+            "health_probe",
+            "queue_and_replay",
+            "no_failover",
+        ],
+        in_ci=2,
+    ),
 )
 def test_the_rto_is_what_the_client_recorded(tmp_path, style):
     status, report = experiment(tmp_path, style, expect=["rto < 30s"])

@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from conftest import ROOT, Cluster, is_running, regions_text, wait_until
+from sweeps import sweep
 
 US, EU, AP = "us-east-1", "eu-west-1", "ap-northeast-1"
 RECIPE = runpy.run_path(ROOT / "docs" / "recipes" / "failover.py")
@@ -176,11 +177,14 @@ def count_stranded(writes, fault_time, survivor_names):
 
 @pytest.mark.parametrize(
     "fault, moves_clients",
-    [
-        (f"region-down {US}", True),
-        (f"region-down {US} --shape silent", True),
-        (f"partition {US} rest", False),
-    ],
+    sweep(
+        [
+            (f"region-down {US}", True),
+            (f"region-down {US} --shape silent", True),
+            (f"partition {US} rest", False),
+        ],
+        in_ci=1,
+    ),
     ids=["dead", "silent", "partitioned"],
 )
 def test_a_regional_outage_agrees_with_the_ledgers(monkeypatch, fault, moves_clients):

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from botocore.exceptions import ClientError
 from conftest import regions_text, typed
+from sweeps import sweep
 
 US, EU = "us-east-1", "eu-west-1"
 TABLE = "load"
@@ -53,7 +54,9 @@ def test_throttled_writes_are_absent_and_accepted_ones_present(cluster_factory):
         assert stored_keys(cluster, region) - unknown == outcomes["accepted"]
 
 
-@pytest.mark.parametrize("fault", ["partition", "pause-replication", "slow --bandwidth 1MB"])
+@pytest.mark.parametrize(
+    "fault", sweep(["partition", "pause-replication", "slow --bandwidth 1MB"], in_ci=1)
+)
 def test_the_backlog_of_a_failed_region_throttles_no_write(cluster_factory, fault):
     cluster = cluster_factory(text=regions_text(US, EU))
     cluster.create_table(TABLE, US, regions=[EU])

@@ -38,6 +38,7 @@ def processes_in(place):
     return [process for process in Path("/proc").glob("[0-9]*") if is_inside(process)]
 
 
+@pytest.mark.release
 def test_ctrl_c_after_the_first_finding_gives_the_report_so_far(tmp_path, browser):  # noqa: F811
     write(tmp_path, title=MARKUP)
     git = ["git", "-c", "user.name=a", "-c", "user.email=a@example.com", "-C", tmp_path]

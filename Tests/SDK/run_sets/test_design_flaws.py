@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from clocks import clock_options
 from conftest import BINARY, ROOT
+from sweeps import sweep
 
 PATCHES = Path(__file__).with_name("flaws")
 # Each flaw has a scenario that exposes it, and the cause that its run must report.
@@ -84,7 +85,7 @@ def test_the_sound_shop_survives_errors_in_its_primary_region(tmp_path):
     assert status == 0
 
 
-@pytest.mark.parametrize("flaw", FLAWS)
+@pytest.mark.parametrize("flaw", sweep(list(FLAWS), in_ci=4))
 def test_a_flaw_fails_under_its_scenario_with_its_cause(tmp_path, flaw):
     scenario, cause = FLAWS[flaw]
     copy_shop(tmp_path, flaw)

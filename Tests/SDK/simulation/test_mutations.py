@@ -8,6 +8,7 @@ import warnings
 import pytest
 from conftest import BINARY
 from preloading import ALLOCATOR
+from sweeps import sweep
 
 pytestmark = pytest.mark.computes
 
@@ -64,7 +65,7 @@ def test_a_search_follows_the_known_seed_unless_seeds_are_given(seeds, tried):
     assert done.returncode == 1 and re.search(f"NOT FOUND +{tried} tried", done.stdout), done.stdout
 
 
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize("bug", sweep(BUGS, in_ci=30))
 def test_a_check_finds_the_bug(bug):
     done = zoo(bug)
     row = ROW.match(done.stdout)
