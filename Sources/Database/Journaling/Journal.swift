@@ -4,7 +4,7 @@ public import Raft
 
 /// A node's write-ahead log, shared by all its Raft groups and its item store.
 ///
-/// Log entries, votes and other metadata accumulate in one pending block. ``commit(sync:)`` writes
+/// Log entries, votes and other metadata accumulate in one pending block. ``commit`` writes
 /// it once per event-loop turn, so all groups share one write and at most one sync. Pending records
 /// are not readable.
 ///
@@ -151,8 +151,9 @@ public final class Journal {
     /// Writes the pending block atomically: recovery finds all of it or none.
     ///
     /// With `sync`, this block and all earlier ones also survive a power failure. On failure the
-    /// block is kept, and the call may be retried.
-    public func commit(sync: Bool) throws(StoreError) {
+    /// block is kept, and the call may be retried. When `beforeSync` runs, the block already
+    /// survives a crash of the process.
+    public func commit(sync: Bool, beforeSync: () -> Void = {}) throws(StoreError) {
         guard !self.pending.isEmpty else { return }
         let bytes = JournalBlock.headerBytes + self.pending.byteCount
         if !self.segmentHasRoom(for: bytes) { try self.openSegment(for: bytes, sync: sync) }
@@ -163,6 +164,7 @@ public final class Journal {
         JournalBlock.writeHeader(into: &self.pending, segment: segment.number, turn: self.turn + 1)
         try self.files.write(self.pending.bytes, to: segment.number, at: segment.bytes)
         if sync, self.bug != .newSegmentUnsynced || segment.bytes > self.settings.segmentBytes / 2 {
+            beforeSync()
             try self.files.sync(segment.number)
         }
         self.indexWrittenBlock(&self.pending, in: segment)

@@ -76,11 +76,11 @@ public final class NodeStorage {
     ///
     /// With `sync` the turn survives a power failure, and not only a process crash. On an error the
     /// turn is kept, and a retry does not journal it twice.
-    public func commit(sync: Bool) throws(StoreError) {
+    public func commit(sync: Bool, beforeSync: () -> Void = {}) throws(StoreError) {
         let bytes = self.journal.pendingBytes
         precondition(bytes > 0 || self.isJournaled || self.items.pendingBytes == 0)
         if !self.isJournaled {
-            try self.journal.commit(sync: sync)
+            try self.journal.commit(sync: sync, beforeSync: beforeSync)
             self.isJournaled = true
         }
         try self.items.commit(turn: self.journal.turn)

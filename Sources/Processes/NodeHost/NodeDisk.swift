@@ -79,15 +79,15 @@ final class NodeDisk {
         self.formats.written = try StoreIdentity.raiseFormatVersion(of: path, to: format)
     }
 
-    /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.
-    func commit(_ policy: SyncPolicy) throws(StoreError) {
+    /// Makes the turn durable; see ``NodeStorage/commit(sync:beforeSync:)``.
+    func commit(_ policy: SyncPolicy, beforeSync: () -> Void) throws(StoreError) {
         let sync =
             switch policy {
             case .everyTurn: true
             case .delayed: self.storage.journal.changesCatalog
             case .never: false
             }
-        try self.storage.commit(sync: sync)
+        try self.storage.commit(sync: sync, beforeSync: beforeSync)
         self.turns?.record(self.storage.journal.turn, isWritingNext: false)
         self.watermark?.advance(to: self.storage.journal.turn)
         guard self.isBlank else { return }

@@ -440,9 +440,7 @@ public final class NodeHost {
         }
         precondition(self.stalledSince == nil, "no effect leaves a stalled node")
         let sentAt = self.now
-        if self.applyLog != nil || self.replicaTrace != nil {
-            self.logAppliedWrites(now: sentAt.nanoseconds)
-        }
+        self.logAppliedWrites(now: sentAt.nanoseconds)
         var effects: [NodeSideEffect] = []
         swap(&effects, &self.effects)
         self.core.commitSucceeded(now: sentAt, into: &effects)
@@ -459,7 +457,8 @@ public final class NodeHost {
     }
 
     private func commitToDisk() throws(StoreError) {
-        try self.disk.commit(self.syncPolicy)
+        // A node that is killed during the sync replays the turn, and does not log it then.
+        try self.disk.commit(self.syncPolicy) { self.logAppliedWrites(now: self.loop.now) }
         guard self.syncPolicy == .delayed, !self.isSyncScheduled else { return }
         self.isSyncScheduled = true
         self.loop.startTimer(afterNanoseconds: SyncPolicy.delayNanoseconds) { [unowned self] in

@@ -131,8 +131,9 @@ extension NodeHost {
         self.submitEvent(.settings(self.makeNodeSettings(incarnation: self.core.node.incarnation)))
     }
 
-    /// Logs the versions that a committed turn has applied; call it before the turn's effects.
+    /// Logs the versions that a turn has applied, once it is in the journal and before its effects.
     func logAppliedWrites(now: UInt64) {
+        guard self.applyLog != nil || self.replicaTrace != nil else { return }
         let records = self.core.node.takeAppliedWriteRecords()
         if !records.isEmpty {
             self.applyLog?.appendAppliedWrites(records, now: now, node: self.core.node)

@@ -22,11 +22,26 @@ def syncs_every_turn(watermark):
     return not any(watermark.read_bytes()[BOOT_ID])
 
 
-@pytest.mark.dynamic
-def test_slow_syncs_cause_no_election_and_no_error(cluster_factory, tmp_path, monkeypatch):
+@pytest.fixture
+def slow_syncs(tmp_path, monkeypatch):
     library, source = tmp_path / "slow.so", pathlib.Path(__file__).with_name("slow_syncs.c")
     subprocess.check_call(["clang", "-shared", "-fPIC", "-o", library, source])
     monkeypatch.setenv("LD_PRELOAD", preloading(library)["LD_PRELOAD"])
+
+
+@pytest.mark.dynamic
+def test_an_outage_ends_although_a_node_was_killed_during_a_sync(slow_syncs, cluster_factory):
+    cluster = cluster_factory(text=regions_text(US, EU))
+    # At this rate a node nearly always syncs, and about half of its turns apply a change.
+    cluster.atoll("load", "--rate", "400", "--reads", "0")
+    for _ in range(4):
+        cluster.fault("region-down", US)
+        outage = cluster.json("heal", "--all", "--wait", "100s")["outage"]
+        assert outage["state"] == "final" and "incomplete" not in " ".join(outage["notes"])
+
+
+@pytest.mark.dynamic
+def test_slow_syncs_cause_no_election_and_no_error(slow_syncs, cluster_factory):
     cluster = cluster_factory()
     cluster.create_table("orders", US, regions=[EU, AP])
     assert syncs_every_turn(cluster.data(f"{US}-a") / "watermark")
