@@ -98,4 +98,48 @@ struct SignOffTests {
         )
         #expect(comparison.verdict == verdict)
     }
+
+    /// Compares a scenario that passed with one that has wrong answers; both have the trials.
+    private func compare(
+        known: String = "lost update",
+        cause: (kind: String, table: String) = ("concurrent-updates", "orders"),
+        wrong: Double = 2,
+        rto: RunVerdict = .passed
+    ) throws -> RunVerdict {
+        let makeRow = { (wrong: Double, rto: RunVerdict) in
+            var report = RunReport { $0.verdict = wrong > 0 ? .failed : .passed }
+            report.expectations = [
+                .init {
+                    ($0.text, $0.result) = ("wrong answers = 0", report.verdict)
+                    $0.bounds = MetricBounds(unit: .count, low: wrong, high: wrong)
+                },
+                .init {
+                    ($0.text, $0.result) = ("rto < 1s", rto)
+                    $0.bounds = MetricBounds(unit: .seconds, low: 1, high: 1)
+                },
+            ]
+            report.cause =
+                wrong > 0 ? try self.scenario("a", rto: 1, cause: cause).runs[0].cause : nil
+            return RunSetRow(key: "a", runs: [RunSummary(report: report, directory: "")])
+        }
+        let text = try self.test([self.trials([known]), makeRow(0, .passed)]).baselineText
+        let before = try StoredReport(json: JSONValue(parsing: Array(text.utf8)))
+        let after = try self.test([self.trials(["lost update"]), makeRow(wrong, rto)])
+        return try ReportComparison(
+            before: ComparedReport(before),
+            after: ComparedReport(.set(after))
+        ).rows[1].verdict
+    }
+
+    @Test func aKnownRaceThatAScenarioMeetsByChanceIsNoRegression() throws {
+        #expect(try self.compare() == .passed)
+    }
+
+    @Test func aKnownRaceExcusesNoOtherFailure() throws {
+        #expect(try self.compare(known: "two winners") == .failed)
+        #expect(try self.compare(cause: ("concurrent-updates", "users")) == .failed)
+        #expect(try self.compare(cause: ("checks-passed", "orders")) == .failed)
+        #expect(try self.compare(wrong: 3) == .failed)
+        #expect(try self.compare(rto: .failed) == .failed)
+    }
 }

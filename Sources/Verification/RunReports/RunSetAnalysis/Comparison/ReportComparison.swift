@@ -33,9 +33,16 @@ public struct ReportComparison: Sendable {
             )
         }
         let tested = TestedFaults(after.rows)
+        let known = Self.findKnownAnomalies(before: before, after: after)
         self.rows =
             after.rows.map {
-                RowComparison(name: $0.name, before: earlier[$0.name], after: $0, tested: tested)
+                RowComparison(
+                    name: $0.name,
+                    before: earlier[$0.name],
+                    after: $0,
+                    tested: tested,
+                    knownAnomaly: known[$0.name]
+                )
             }
             + before.rows.filter { !later.contains($0.name) }.map {
                 RowComparison(name: $0.name, before: $0, after: nil, tested: tested)
@@ -45,6 +52,23 @@ public struct ReportComparison: Sendable {
             ? after.inconclusiveReason : "the later results have neither a PASS nor a FAIL"
         self.isSingleRun = after.isSingleRun
         self.notes = Self.notes(before: before, after: after)
+    }
+
+    /// Returns, by row, the anomaly that caused its failure and that the earlier trials had too.
+    private static func findKnownAnomalies(before: ComparedReport, after: ComparedReport)
+        -> [String: String]
+    {
+        let findings = FindingGroups([after.rows.filter(\.hasTrials)].filter { !$0.isEmpty })
+        let failed = Set(before.rows.flatMap(\.runs).flatMap(\.failedChecks))
+        var known: [String: String] = [:]
+        for row in after.rows where !row.hasTrials {
+            let causes = Set(row.runs.filter { $0.verdict == .failed }.map(findings.anomaly))
+            guard causes.count == 1, case let anomaly?? = causes.first,
+                failed.contains(RunCheck.text(excluding: anomaly))
+            else { continue }
+            known[row.name] = anomaly
+        }
+        return known
     }
 
     private static func notes(before: ComparedReport, after: ComparedReport) -> [String] {

@@ -7,6 +7,10 @@ public struct RowComparison: Sendable {
     public let name: String
     public let before: RunSetRow?
     public let after: RunSetRow?
+    /// The anomaly behind the later failure, if the earlier trials had found it.
+    ///
+    /// A timed run meets a race only by chance, so the earlier row may have passed.
+    private let knownAnomaly: String?
     public private(set) var changes: [RowChange] = []
 
     /// Failed for a regression, and inconclusive if one cannot be excluded.
@@ -17,8 +21,15 @@ public struct RowComparison: Sendable {
     }
 
     /// `tested` describes the report to which `after` belongs.
-    init(name: String, before: RunSetRow?, after: RunSetRow?, tested: TestedFaults) {
+    init(
+        name: String,
+        before: RunSetRow?,
+        after: RunSetRow?,
+        tested: TestedFaults,
+        knownAnomaly: String? = nil
+    ) {
         (self.name, self.before, self.after) = (name, before, after)
+        self.knownAnomaly = knownAnomaly
         guard let after, after.verdict != .notApplicable else {
             if let before, before.verdict != .notApplicable {
                 let why = after?.explanation.map { "no longer applies: " + $0 }
@@ -50,8 +61,10 @@ public struct RowComparison: Sendable {
         switch after.verdict {
         case .passed:
             if old != .passed { self.add(old == .failed ? .better : .note, "verdict", text) }
-        case .failed where old != .failed: self.add(.regression, "verdict", text)
+        case .failed where old != .failed && !self.failsByChance:
+            self.add(.regression, "verdict", text)
         case .failed:
+            if old != .failed { self.add(.note, "verdict", text) }
             if !isFinished || !hadGap && after.runs.contains(where: hasGap) {
                 self.add(.unknown, "verdict", "a run is missing, unfinished or inconclusive")
             }
@@ -70,6 +83,21 @@ public struct RowComparison: Sendable {
     }
 
     // MARK: Expectations
+
+    /// Whether a row with an earlier result fails only as its known anomaly can make it fail.
+    private var failsByChance: Bool {
+        let failed = (self.after?.runs ?? []).flatMap(\.checks).filter { $0.result == .failed }
+        return self.before?.hasResult == true && !failed.isEmpty && failed.allSatisfy(self.isChance)
+    }
+
+    /// Whether a failed check counts no more events of the known anomaly than a run can miss.
+    private func isChance(_ check: RunCheck) -> Bool {
+        guard self.knownAnomaly != nil, check.value?.unit == .count, !check.isReversed(for: .count),
+            let none = MetricSpread([MetricBounds(unit: .count, low: 0, high: 0)])
+        else { return false }
+        let tolerance = self.tolerance(.count, isLatency: false)
+        return tolerance.judge(before: none, after: MetricSpread([check.value])) == nil
+    }
 
     private mutating func compareChecks(_ before: RunSetRow, _ after: RunSetRow) {
         let group = { (row: RunSetRow) in
@@ -91,7 +119,12 @@ public struct RowComparison: Sendable {
         let (was, now) = (Set(old.map(\.result)), Set(new.map(\.result)))
         let hasResult = self.after?.hasResult == true
         if now.contains(.failed) {
-            if !was.contains(.failed) { return (.regression, "newly fails") }
+            if !was.contains(.failed) {
+                guard let anomaly = self.knownAnomaly, self.failsByChance else {
+                    return (.regression, "newly fails")
+                }
+                return (.note, "fails through a known anomaly: \(anomaly)")
+            }
             if let change = self.judgeKnownFailure(check, old, new) { return change }
         }
         // The verdict's line already covers a row that became inconclusive.

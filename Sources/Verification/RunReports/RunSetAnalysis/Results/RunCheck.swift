@@ -6,6 +6,9 @@ struct RunCheck: Equatable, Sendable {
     /// The expectation that `--all-orders` checks.
     static let oneCopyText = "the results of one copy"
 
+    /// The expectation that fails if the trials show an anomaly.
+    static func text(excluding anomaly: String) -> String { "no anomaly \"\(anomaly)\"" }
+
     let text: String
     let kind: CheckKind
     let metric: ExperimentMetric?

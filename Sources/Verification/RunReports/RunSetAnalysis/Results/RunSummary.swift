@@ -103,7 +103,9 @@ public struct RunSummary: Equatable, Sendable {
     private static func checks(ofTrials report: RunReport) -> [RunCheck] {
         guard let findings = report.findings, report.verdict.isConclusive else { return [] }
         let anomalies = findings.filter { $0.class == .lasting }.map { finding in
-            RunReport.Check { ($0.text, $0.kind) = ("no anomaly \"\(finding.anomaly)\"", .harm) }
+            RunReport.Check {
+                ($0.text, $0.kind) = (RunCheck.text(excluding: finding.anomaly), .harm)
+            }
         }
         return [RunCheck(.init { $0.text = RunCheck.oneCopyText }, result: report.verdict)]
             + anomalies.map { RunCheck($0, result: .failed) }

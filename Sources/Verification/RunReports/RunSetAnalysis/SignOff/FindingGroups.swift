@@ -48,6 +48,11 @@ struct FindingGroups {
         )
     }
 
+    /// Returns the anomaly of the trials that is the cause of a timed run's failure, if any.
+    func anomaly(behind run: RunSummary) -> String? {
+        run.cause.flatMap(self.findTrial).map { self.trials[$0].anomaly }
+    }
+
     /// Returns the trial's finding that has the anomaly of a timed run's cause, on the same table.
     private func findTrial(with cause: FailureCause) -> Int? {
         guard let anomaly = cause.anomaly else { return nil }
