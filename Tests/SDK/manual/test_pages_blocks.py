@@ -27,7 +27,8 @@ UNTRIED = {
         "development": ["scripts/build"]},
     "takes minutes of all processors": {
         "campaigns": ["atoll campaign cut.yaml", "atoll run app.yaml"],
-        "scenarios": ["atoll example shop", "atoll run shop/shop.yaml --vary",
+        "README": ["atoll init   # drafts"], "first-experiment": ["atoll test"],
+        "scenarios": ["atoll init   # drafts", "atoll example shop", "atoll run shop/shop.yaml --vary",
                       "atoll run shop/shop.yaml --scenarios random"],
         "performance": ["atoll sim --scale"]},
     "needs other machines, Kubernetes, Docker or systemd": {

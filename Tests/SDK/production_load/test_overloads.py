@@ -23,12 +23,16 @@ def update(**settings):
         waiter.wait(TableName="orders", WaiterConfig={"Delay": 1})
 units = {"ReadCapacityUnits": 600, "WriteCapacityUnits": 1000}
 update(BillingMode="PROVISIONED", ProvisionedThroughput=units)
-standby = {"RegionName": "eu-west-1", "ProvisionedThroughputOverride": {"ReadCapacityUnits": 100}}
+standby = {"RegionName": "eu-west-1", "ProvisionedThroughputOverride": {"ReadCapacityUnits": 50}}
 update(ReplicaUpdates=[{"Update": standby}])
+# A policy takes the thresholds of its alarms from the units that its region shows.
+replica = boto3.resource("dynamodb", region_name="eu-west-1").Table("orders")
+while replica.provisioned_throughput["ReadCapacityUnits"] != 50:
+    replica.reload()
 scaling = boto3.client("application-autoscaling", region_name="eu-west-1")
 reads = dict(ServiceNamespace="dynamodb", ResourceId="table/orders",
              ScalableDimension="dynamodb:table:ReadCapacityUnits")
-scaling.register_scalable_target(**reads, MinCapacity=100, MaxCapacity=1000)
+scaling.register_scalable_target(**reads, MinCapacity=50, MaxCapacity=1000)
 metric = {"PredefinedMetricType": "DynamoDBReadCapacityUtilization"}
 scaling.put_scaling_policy(**reads, PolicyName="track", PolicyType="TargetTrackingScaling",
     TargetTrackingScalingPolicyConfiguration={"TargetValue": 70.0,
@@ -112,7 +116,7 @@ def test_a_replica_that_cannot_serve_all_reads(tmp_path):
 
 @pytest.mark.release
 def test_auto_scaling_comes_too_late(tmp_path):
-    """The standby spends its burst capacity in 100 s, before auto scaling has caught up."""
+    """The standby spends its burst capacity in 43 s, and an alarm needs more than a minute."""
     (tmp_path / "scale.py").write_text(SCALE)
     keys = {"setup": f"{PYTHON} scale.py", "production": "400/s"}
     keys |= {"steps": [outage(300)], "expect": ["goodput > 98%"]}
