@@ -104,9 +104,9 @@ struct SignOffTests {
         known: String = "lost update",
         cause: (kind: String, table: String) = ("concurrent-updates", "orders"),
         wrong: Double = 2,
-        rto: RunVerdict = .passed
+        other: RunVerdict = .passed
     ) throws -> RunVerdict {
-        let makeRow = { (wrong: Double, rto: RunVerdict) in
+        let makeRow = { (wrong: Double, other: RunVerdict) in
             var report = RunReport { $0.verdict = wrong > 0 ? .failed : .passed }
             report.expectations = [
                 .init {
@@ -114,8 +114,9 @@ struct SignOffTests {
                     $0.bounds = MetricBounds(unit: .count, low: wrong, high: wrong)
                 },
                 .init {
-                    ($0.text, $0.result) = ("rto < 1s", rto)
-                    $0.bounds = MetricBounds(unit: .seconds, low: 1, high: 1)
+                    ($0.text, $0.result) = ("repeated = 0", other)
+                    let count: Double = other == .failed ? 1 : 0
+                    $0.bounds = MetricBounds(unit: .count, low: count, high: count)
                 },
             ]
             report.cause =
@@ -124,7 +125,7 @@ struct SignOffTests {
         }
         let text = try self.test([self.trials([known]), makeRow(0, .passed)]).baselineText
         let before = try StoredReport(json: JSONValue(parsing: Array(text.utf8)))
-        let after = try self.test([self.trials(["lost update"]), makeRow(wrong, rto)])
+        let after = try self.test([self.trials(["lost update"]), makeRow(wrong, other)])
         return try ReportComparison(
             before: ComparedReport(before),
             after: ComparedReport(.set(after))
@@ -140,6 +141,6 @@ struct SignOffTests {
         #expect(try self.compare(cause: ("concurrent-updates", "users")) == .failed)
         #expect(try self.compare(cause: ("checks-passed", "orders")) == .failed)
         #expect(try self.compare(wrong: 3) == .failed)
-        #expect(try self.compare(rto: .failed) == .failed)
+        #expect(try self.compare(other: .failed) == .failed)
     }
 }

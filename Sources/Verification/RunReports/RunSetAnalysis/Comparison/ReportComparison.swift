@@ -58,7 +58,7 @@ public struct ReportComparison: Sendable {
     private static func findKnownAnomalies(before: ComparedReport, after: ComparedReport)
         -> [String: String]
     {
-        let findings = FindingGroups([after.rows.filter(\.hasTrials)].filter { !$0.isEmpty })
+        let findings = FindingGroups(after.rows.filter(\.hasTrials).map { [$0] })
         let failed = Set(before.rows.flatMap(\.runs).flatMap(\.failedChecks))
         var known: [String: String] = [:]
         for row in after.rows where !row.hasTrials {

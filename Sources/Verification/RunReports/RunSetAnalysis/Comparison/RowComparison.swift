@@ -85,9 +85,12 @@ public struct RowComparison: Sendable {
     // MARK: Expectations
 
     /// Whether a row with an earlier result fails only as its known anomaly can make it fail.
+    ///
+    /// A run's cause explains one expectation, so a second failed one may have a new cause.
     private var failsByChance: Bool {
         let failed = (self.after?.runs ?? []).flatMap(\.checks).filter { $0.result == .failed }
-        return self.before?.hasResult == true && !failed.isEmpty && failed.allSatisfy(self.isChance)
+        return self.before?.hasResult == true && Set(failed.map(\.key)).count == 1
+            && failed.allSatisfy(self.isChance)
     }
 
     /// Whether a failed check counts no more events of the known anomaly than a run can miss.
