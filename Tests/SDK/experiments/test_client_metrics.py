@@ -139,9 +139,19 @@ def impaired(client, gap):
     return covered([(call.start, call.end) for call in failures] + between)
 
 
+def longest_pause(client):
+    """The longest time without a call in flight, as when the test's own process stalls."""
+    ends = itertools.accumulate((call.end for call in client.calls), max)
+    return max(0, *(call.start - end for end, call in zip(ends, client.calls[1:], strict=False)))
+
+
 def slack(client):
-    """The gateway's times differ from a client's by up to the duration of a normal call."""
-    return 0.25 + 2 * max(call.end - call.start for call in client.calls if call.is_ok)
+    """The gateway's times differ from a client's by up to the duration of a normal call.
+
+    A pause of the client may count as downtime, although none of its calls failed.
+    """
+    slowest = max(call.end - call.start for call in client.calls if call.is_ok)
+    return 0.25 + 2 * slowest + longest_pause(client)
 
 
 def check_outage(cluster, client):
