@@ -50,3 +50,14 @@ def test_an_index_deletion_that_takes_effect_after_its_timeout():
     words = ["sim", "--seed", "700131", "--for", "10s", "--rate", "50", "--situation", "clocks"]
     done = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=900)
     assert done.returncode == 0, done.stdout
+
+
+@pytest.mark.parametrize(
+    "seed",
+    ["2469123057", "3000185", "3000031 --strong"],
+    ids=["rejoined", "deleted segment", "late entry"],
+)
+def test_a_power_cut_may_change_the_log_of_a_catalog_that_survives(seed):
+    words = ["sim", "--seed", *seed.split(), "--for", "5s", "--rate", "50", "--power-cut"]
+    done = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=900)
+    assert done.returncode == 0, done.stdout

@@ -15,6 +15,9 @@ import Salvage
 /// Acknowledged writes can be lost, so the clients' history ends here and is not checked. The
 /// repaired disks start in a second cluster, which must keep all older items and converge.
 struct PowerCut {
+    /// The last index of the catalog's log on a node, and the version that it has applied.
+    private typealias CatalogEnd = (index: UInt64, version: UInt64)
+
     private static let table = WorkloadRequestBuilder.table
 
     private let run: SimulationRun
@@ -47,14 +50,35 @@ struct PowerCut {
         self.run.recordFailure(.convergence, lines.joined(separator: "\n"))
     }
 
-    /// Returns the last index of the catalog's log on each running node with an intact disk.
-    private func catalogEnds() -> [NodeID: UInt64] {
-        var ends: [NodeID: UInt64] = [:]
+    /// Returns the end of the catalog on each running node with an intact disk.
+    private func catalogEnds() -> [NodeID: CatalogEnd] {
+        var ends: [NodeID: CatalogEnd] = [:]
         for machine in self.run.world.memberMachines where !machine.disk.isCorrupt {
-            ends[machine.id] =
-                machine.process?.storage.journal.metadata(of: .catalog)?.last.index.value
+            guard let process = machine.process,
+                let log = process.storage.journal.metadata(of: .catalog)
+            else { continue }
+            ends[machine.id] = (log.last.index.value, process.loop.node.catalogVersion)
         }
         return ends
+    }
+
+    /// Whether a damaged disk still has the catalog, in its log or in the item store's copy.
+    ///
+    /// The journal deletes a flushed segment before the next one is synced, so the log can regress.
+    private func hasCatalog(upTo end: CatalogEnd, on disk: NodeStorage, in region: RegionID) -> Bool
+    {
+        // A node can append once more while the others are being killed.
+        if disk.journal.metadata(of: .catalog)?.last.index.value ?? 0 >= end.index { return true }
+        let world = self.run.world
+        var copy = Catalog(
+            region: region,
+            ring: world.membership.layout.initialRing(of: region),
+            replicationFactor: world.plan.replicationFactor
+        )
+        if let bytes = try? disk.items.get(.meta, PartitionStoreKeys.catalogCopyKey) {
+            try? copy.restore(fromSnapshot: bytes)
+        }
+        return copy.version >= end.version
     }
 
     /// Returns the items on which all replicas agree, or none if a disk cannot be observed.
@@ -82,7 +106,7 @@ struct PowerCut {
     }
 
     /// Starts the second cluster on repaired disks, a minute later.
-    private func restart(keeping catalogEnds: [NodeID: UInt64]) throws(StoreError) {
+    private func restart(keeping catalogEnds: [NodeID: CatalogEnd]) throws(StoreError) {
         let (old, new) = (self.run.world, self.restarted.world)
         for machine in new.machines {
             new.killProcess(on: machine)
@@ -103,19 +127,21 @@ struct PowerCut {
         }
     }
 
-    private func repairDisks(keeping catalogEnds: [NodeID: UInt64]) throws(StoreError) {
+    private func repairDisks(keeping catalogEnds: [NodeID: CatalogEnd]) throws(StoreError) {
         let (old, new) = (self.run.world, self.restarted.world)
         var (damaged, empty): ([NodeID: NodeStorage], [NodeID: NodeStorage]) = ([:], [:])
         for machine in old.memberMachines {
             let name = old.nodeName(machine.index)
-            damaged[machine.id] = try NodeStorage(
+            let disk = try NodeStorage(
                 machine.disk.files,
                 machine.disk.items,
                 owner: "\(name)/\(machine.incarnation)",
                 isSalvaging: true
             )
-            let catalog = damaged[machine.id]?.journal.metadata(of: .catalog)
-            if let end = catalogEnds[machine.id], catalog?.last.index.value != end {
+            damaged[machine.id] = disk
+            let region = old.membership.layout.member(machine.id).region
+            if let end = catalogEnds[machine.id], !self.hasCatalog(upTo: end, on: disk, in: region)
+            {
                 throw .corrupt("\(name) has lost entries of the catalog, which are synced at once")
             }
             empty[machine.id] = try new.machines[machine.index].disk
