@@ -67,7 +67,10 @@ def test_the_cause_names_a_function_that_counts_in_every_region(tmp_path, keys):
     plan = counter(tmp_path, COUNTS="yes") | {"steps": None} | keys
     status, report = rehearse(tmp_path, plan, *NO_FAULT)
     assert (status, report["cause"]["kind"]) == (1, "stream-function")
-    assert all(word in report["cause"]["sentence"] for word in ("Count wrote total", EU))
+    sentence = report["cause"]["sentence"]
+    # A loss names only the region of the losing write, which can be either.
+    names_regions = any if keys["expect"] == ["lost = 0"] else all
+    assert "Count wrote total" in sentence and names_regions(name in sentence for name in (US, EU))
 
 
 @pytest.mark.parametrize(("consumer", "is_twice"), [("all", True), (EU, False)])
